@@ -48,6 +48,8 @@ public struct ByteBuffer: @unchecked Sendable {
   @inlinable public var writableBytes: Int { Int(size) - Int(writer) }
   /// How many bytes the buffer holds without growing, read ones included.
   @inlinable public var capacity: Int { Int(size) }
+  /// The memory that it keeps alive. For a slice, that is all of the buffer that it was cut from.
+  public var storageCapacity: Int { storage?.byteCapacity ?? 0 }
 
   /// Moves the place to read from; it must be at most ``writerIndex``.
   @inlinable

@@ -30,6 +30,7 @@ extension Subscription {
     }
     readMore()
     flushOutgoing()
+    settleReadAhead()
     isDispatching = false
     if limits.isOverdrawn { return waitForLimits() }
     if needsAnotherRound || (budget <= 0 && !readAhead.isEmpty) { scheduleRound() }
@@ -100,7 +101,7 @@ extension Subscription {
 
   private func deliverShared(_ budget: inout Int) {
     // Entries that are read again come first: later ones must not take their permits meanwhile.
-    guard !replays.isReading, !readAhead.isEmpty else { return }
+    guard !replays.isReading, !readAhead.isEmpty, memory?.isWaiting != true || shared.replay.isEmpty else { return }
     let (entries, nowMs, needsKey) = (readAhead.waiting, wallClockMs(), shared.kind == .keyShared)
     var taken = 0
     offering: while taken < min(entries.count, budget), !limits.isOverdrawn {
@@ -242,11 +243,24 @@ extension Subscription {
   private func readMore() {
     let demand = usesShared ? shared.demand : single.demand
     guard demand > 0, !isRetryScheduled, !usesShared || shared.mayReadAhead else { return }
-    guard let request = readAhead.request(demand: demand, lastVisible: log.lastVisible) else { return }
+    let memory: ReadAccount? = memory
+    guard
+      let request = readAhead.request(
+        demand: demand, lastVisible: log.lastVisible, allowance: memory?.allowance ?? .max)
+    else { return }
+    let bytes: Int =
+      activeCompacted != nil
+      ? request.maxBytes
+      : log.expectedBytes(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes)
+    guard memory?.reserve(bytes, for: self) != false else {
+      _ = readAhead.failed(request)
+      return
+    }
     if let compacted = activeCompacted {
       let horizon: Position = compacted.compaction.view.horizon
       return compacted.reader.read(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) {
         [weak self] result in
+        defer { memory?.release(bytes) }
         guard let self, request.epoch == readAhead.epoch else { return }
         let latest: Position = compacted.compaction.view.horizon
         if request.from <= latest { replica?.readView(through: latest, nowMs: wallClockMs()) }
@@ -254,10 +268,34 @@ extension Subscription {
         if case .success(let entries) = result, entries.isEmpty { reachedEnd(ofViewAt: horizon) }
       }
     }
-    log.readVisible(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) {
+    log.readVisible(
+      from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes,
+      readAhead: memory?.isTight == true ? false : nil
+    ) {
       [weak self] result in
       self?.received(result, for: request)
+      memory?.release(bytes)
     }
+  }
+
+  /// Counts the entries that wait, and drops those of a stalled subscription. They are read again when it continues.
+  private func settleReadAhead() {
+    guard let memory else { return }
+    if !readAhead.isEmpty, memory.isTight, (usesShared ? shared.demand : single.demand) <= 0 { dropReadAhead() }
+    memory.keep(readAhead.bufferedBytes)
+    guard !readAhead.isEmpty, !isReadAheadWatched else { return }
+    isReadAheadWatched = true
+    eventLoop.scheduleTask(in: .seconds(1)) { [weak self, before = readAhead.frontier] in
+      guard let self else { return }
+      isReadAheadWatched = false
+      if !readAhead.isEmpty, !readAhead.isReading, readAhead.frontier == before { dropReadAhead() }
+      settleReadAhead()
+    }
+  }
+
+  private func dropReadAhead() {
+    readAhead.rewind(to: readAhead.frontier)
+    cursor.readPosition = readAhead.next
   }
 
   private func received(_ result: Result<LogEntries, TopicLogError>, for request: ReadAhead.Request) {
@@ -267,6 +305,7 @@ extension Subscription {
       retryDelay = .milliseconds(100)
       cursor.readPosition = readAhead.next
       if !entries.isEmpty { dispatch() }
+      if !readAhead.isEmpty { settleReadAhead() }
     case .failure(let error):
       if readAhead.failed(request) { retry(after: error) }
     }
@@ -277,8 +316,12 @@ extension Subscription {
     let demand = shared.demand
     guard demand > 0 else { return }
     let wanted = min(configuration.dispatcherMaxReadBatchSize, readAhead.entries(forMessages: demand))
-    let positions = shared.deliverableReplays(max: wanted)
-    guard !positions.isEmpty else { return }
+    var positions = shared.deliverableReplays(max: wanted)
+    guard let first = positions.first else { return }
+    let memory: ReadAccount? = memory
+    let entryBytes: Int = max(1, log.expectedBytes(from: first, maxEntries: 1, maxBytes: 1))
+    positions = Array(positions.prefix(max(1, (memory?.allowance ?? .max) / entryBytes)))
+    guard memory?.reserve(positions.count * entryBytes, for: self) != false else { return }
     let runs = replays.begin(positions)
     let epoch = replays.epoch
     for (index, run) in runs.enumerated() {
@@ -286,6 +329,7 @@ extension Subscription {
         from: run.first, maxEntries: run.count, maxBytes: configuration.dispatcherMaxReadSizeBytes
       ) { [weak self] result in
         self?.receivedReplay(result, run: run, index: index, epoch: epoch)
+        memory?.release(run.count * entryBytes)
       }
     }
   }

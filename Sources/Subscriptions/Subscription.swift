@@ -49,6 +49,9 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   @Boxed var single: SingleActiveDispatcher
   @Boxed package var shared: SharedDispatcher
   var readAhead: ReadAhead
+  /// Nil if the log is not a topic's.
+  private(set) lazy var memory: ReadAccount? = log.storage.map { ReadAccount(of: $0.queue.readMemory) }
+  var isReadAheadWatched: Bool = false
   /// Nil until a consumer asks for `readCompacted`.
   var compacted: CompactedDelivery?
   /// Nil unless the subscription is durable and the log has had transactions.

@@ -1,8 +1,8 @@
-import Subscriptions
-import Statistics
 import Catalog
 import EventLoops
 import PulsarWire
+import Statistics
+import Subscriptions
 import Telemetry
 import TopicLog
 
@@ -53,7 +53,14 @@ package enum LoadedTopic: Sendable {
 
   /// On the topic's loop.
   package func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
-    if publishThrottle?.admit(run, from: producer, to: self) != false { store(run, from: producer, nowMs: nowMs) }
+    guard publishThrottle?.admit(run, from: producer, to: self) != false else { return }
+    guard case .persistent(let topic) = self, let storage = topic.log.storage, !producer.isClosed else {
+      return store(run, from: producer, nowMs: nowMs, ticket: nil)
+    }
+    guard let ticket = storage.enter(producer.work, bytes: run.byteCount) else {
+      return topic.producers.makeThrottle().awaitStorage(for: run, from: producer, to: self)
+    }
+    topic.writer.publish(producer, run, nowMs: nowMs, ticket: ticket)
   }
 
   /// Tells the producer's client to reconnect. On the topic's loop.
@@ -64,10 +71,10 @@ package enum LoadedTopic: Sendable {
     }
   }
 
-  /// Publishes entries that the publish rate has admitted. On the topic's loop.
-  func store(_ run: PublishRun, from producer: TopicProducer, nowMs: Int64) {
+  /// Publishes entries whose turn it is. On the topic's loop.
+  func store(_ run: PublishRun, from producer: TopicProducer, nowMs: Int64, ticket: StorageQueue.Ticket?) {
     switch self {
-    case .persistent(let topic): topic.writer.publish(producer, run, nowMs: nowMs)
+    case .persistent(let topic): topic.writer.publish(producer, run, nowMs: nowMs, ticket: ticket)
     case .nonPersistent(let topic): topic.publish(producer, run, nowMs: nowMs)
     }
   }

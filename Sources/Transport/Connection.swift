@@ -66,6 +66,10 @@ public final class Connection: @unchecked Sendable {
   private var isOutputClosing = false
   private var isOutputEnded = false
   private var isWritabilityNews = false
+  private var budget: MemoryBudget?
+  private var chargedBytes: Int = 0
+  /// The bytes that the system has taken. Confined to the loop.
+  package private(set) var sentBytes: Int = 0
   /// Why nothing can be sent any more.
   private var writeFailure: SystemError?
 
@@ -270,7 +274,16 @@ public final class Connection: @unchecked Sendable {
     try await promise.futureResult.get()
   }
 
-  private var waitingBytes: Int { output.byteCount + (tls?.writes.byteCount ?? 0) }
+  /// Counts unsent bytes against `budget`, and becomes unwritable sooner when that is short. Confined to the loop.
+  package func chargeOutput(to budget: MemoryBudget) {
+    guard self.budget == nil, state == .open else { return }
+    self.budget = budget
+    // The system's own buffer grows to megabytes, and counts against a container's limit too.
+    wire.limitUnsent(to: 64 << 10)
+  }
+
+  /// The bytes that the system has not taken yet. Confined to the loop.
+  package var waitingBytes: Int { output.byteCount + (tls?.writes.byteCount ?? 0) }
 
   private func atEndOfTurn() {
     guard !isTurnEndScheduled else { return }
@@ -293,13 +306,20 @@ public final class Connection: @unchecked Sendable {
       writes += 1
       switch output.withPieces(wire.write) {
       case .bytes(var count):
+        sentBytes &+= count
         while let promise = output.takeSent(&count) { promise.succeed(()) }
       case .wouldBlock: canWrite = false
       case .failed(let code): writeFailed(code)
       }
     }
-    if !isWritable, waitingBytes < options.lowWriteMark {
-      writable.store(true, ordering: .relaxed)
+    var isOverBudget: Bool = false
+    if let budget {
+      let waiting: Int = waitingBytes
+      budget.charge(waiting - exchange(&chargedBytes, with: waiting))
+      isOverBudget = !canWrite && waiting > budget.spare
+    }
+    if isWritable ? isOverBudget : waitingBytes < options.lowWriteMark && !isOverBudget {
+      writable.store(!isWritable, ordering: .relaxed)
       isWritabilityNews = true
       atEndOfTurn()
     }
@@ -367,6 +387,7 @@ public final class Connection: @unchecked Sendable {
     active.store(false, ordering: .relaxed)
     leaveLobby.take()?(self)
     wire.close(resets: resets)
+    budget.take()?.charge(-chargedBytes)
     let promises = output.removeAll() + (tls?.end() ?? [])
     let openPromise = self.openPromise
     self.openPromise = nil

@@ -136,6 +136,8 @@ final class SocketWire: Wire {
 
   func limitRetransmission(to pause: TimeAmount) { socket.limitRetransmission(to: pause) }
 
+  func limitUnsent(to bytes: Int) { socket.set(TCP_NOTSENT_LOWAT, level: CInt(IPPROTO_TCP), to: CInt(clamping: bytes)) }
+
   func closeOutput() {
     _ = shutdown(socket.descriptor, CInt(SHUT_WR))
   }

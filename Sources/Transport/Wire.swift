@@ -20,6 +20,8 @@ public protocol Wire: AnyObject {
   func write(_ pieces: UnsafeBufferPointer<iovec>) -> WireResult
   /// Sends what was lost again after `pause` at the latest, where the system can do that.
   func limitRetransmission(to pause: TimeAmount)
+  /// Limits the bytes that the system keeps before it can send them.
+  func limitUnsent(to bytes: Int)
   /// Ends the stream to the other end.
   func closeOutput()
   /// Ends everything and lets go of the connection. `resets`: the other end sees a reset instead of an end.
@@ -29,6 +31,9 @@ public protocol Wire: AnyObject {
 extension Wire {
   /// Nothing is lost on a wire, unless it says otherwise.
   public func limitRetransmission(to pause: TimeAmount) {}
+
+  /// Only a socket has such a buffer.
+  public func limitUnsent(to bytes: Int) {}
 }
 
 /// What came of a read or write.

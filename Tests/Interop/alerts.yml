@@ -47,6 +47,11 @@ tests:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertname="BookieReadOnly", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
   - interval: 1m
+    input_series: [{ series: 'meridian_disk_full_seconds', values: "80000+0x10 9000+0x6" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="BookieDiskFullSoon", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
     input_series: [{ series: 'bookie_ledger_dir_usage', values: "80+0x10 90 90 90 90 90 90 90" }]
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }

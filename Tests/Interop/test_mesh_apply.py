@@ -103,3 +103,14 @@ def test_a_local_mesh(tmp_path):
         assert apply(changed, "--dry-run", code=1)["status"] == "incomplete"
     finally:
         mesh.down()
+
+
+def test_a_long_plan_is_summarized(tmp_path):
+    path = tmp_path / "mesh.yaml"
+    namespaces = "".join(f"  acme/n{n}: {{ retentionTime: 1d, policies: {{ lagTarget: 2s }} }}\n" for n in range(60))
+    regions = "regions: { us: {}, eu: {} }\nlinks: [{ between: [us, eu] }]\n"
+    path.write_text(regions + "tenants: { acme: {} }\nnamespaces:\n" + namespaces)
+    with Sites(tmp_path) as sites:
+        plan = sites.run("mesh", "apply", path, "--yes")
+        assert "the same for 59 more namespaces" in plan and len(plan.splitlines()) < 60
+        assert sites.eu.admin("GET", "namespaces/acme/n59/lagTarget") == 2000

@@ -36,8 +36,8 @@ struct MeshShape {
   var repairs = false
   var entriesPerLedger = 50_000
   var isTailCached = true
-  /// Whether backlogs give way to publishes at a rate so low that the few bytes of a simulation have to wait.
-  private(set) var pacesBacklogs: Bool = false
+  /// Whether the storage window and the memory budgets are so small that the few bytes of a simulation have to wait.
+  var isCrowded: Bool = false
   /// Whether the regions have one more namespace, whose policies are synced and changed.
   var syncsPolicies = false
   var links = ReplicationConfiguration()
@@ -102,7 +102,7 @@ struct MeshShape {
   /// The mesh of a seed.
   init(seed: UInt64, _ dice: Dice) {
     self.init(dice, scenario: ScenarioKind(seed: seed))
-    pacesBacklogs = scenario == nil && seed % 5 == 2
+
     hasAdmin = scenario == .operations || seed % 24 == 11
     // An operation makes dozens of requests in a row, and should get far while the faults last.
     if hasAdmin { roundTrip = min(roundTrip, .milliseconds(40)) }
@@ -172,6 +172,7 @@ struct MeshShape {
     var policies = NamespacePolicies(replicationClusters: initialRegions(of: region))
     policies.deduplicationEnabled = true
     policies.relay = relay
+    if isCrowded, scenario == nil { policies.lagTarget = 100 }
     if kind == .plain { policies.replicationQuorum = quorum }
     if kind == .moving { policies.replicateSubscriptions = true }
     if keepsEverything || kind == .moving {

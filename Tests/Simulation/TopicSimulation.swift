@@ -17,7 +17,9 @@ public final class TopicSimulation {
       Story.seeds.contains(seed)
       ? Story(seed: seed, stage.dice)
       : TransactionPlot.story(seed: seed, stage.dice) ?? ElectionPlot(seed: seed, stage.dice).map(Story.init)
-    self.init(story.map { MeshShape($0, stage.dice) } ?? MeshShape(seed: seed, stage.dice), stage)
+    var shape: MeshShape = story.map { MeshShape($0, stage.dice) } ?? MeshShape(seed: seed, stage.dice)
+    shape.isCrowded = seed % 5 == 2
+    self.init(shape, stage)
   }
 
   init(_ shape: MeshShape, _ stage: Stage) {
@@ -77,6 +79,7 @@ public final class TopicSimulation {
       endRefusal()
     }
     try stage.run(atMost: .seconds(60)) { history.missing ?? unsettled ?? history.policies.divergence(of: regions) }
+    try stage.run(atMost: .seconds(30)) { leak }
     try scenario?.finish()
     if scenario == nil, stage.dice.percent(30) { try FailedLedgerDrill.run(in: self) }
     stage.tally.note("turns", stage.world.turns)
@@ -105,11 +108,11 @@ public final class TopicSimulation {
         }
       }
     }
-    // Only steady publishes make backlogs give way.
-    for step: Int64 in 0..<(shape.pacesBacklogs ? 40 : 0) {
+    let isFlooded: Bool = shape.isCrowded && scenario == nil
+    for step: Int64 in 0..<(isFlooded ? 40 : 0) {
       stage.after(.milliseconds(1500 + 50 * step)) { [self] in regions.first?.application?.publish(.plain, only: nil) }
     }
-    if shape.pacesBacklogs {
+    if isFlooded {
       // The link returns with a backlog while those publishes go on.
       stage.after(.milliseconds(1500)) { [self] in
         disconnect(regions[0], from: regions[1].name, for: .milliseconds(600))
@@ -188,6 +191,15 @@ public final class TopicSimulation {
       history.isStuck($0) && $0.owner()?.lag?.namespaces.contains { $0.reason.contains("residencyDeny") } != true
     }
     .map { "R6: \($0.name) does not say why its topic is stuck" }
+  }
+
+  private var leak: String? {
+    for host in regions.flatMap(\.brokers) {
+      guard let broker = host.core?.broker else { continue }
+      let held: [Int] = [broker.unstoredBytes, broker.storage.openCost, broker.storage.readMemory.bytesInUse]
+      if held != [0, 0, 0] { return "R21: \(host.name) still counts \(held) for writes, storage requests and reads" }
+    }
+    return nil
   }
 
   var unsettled: String? {

@@ -54,7 +54,7 @@ public final class TopicOperations: Sendable {
   /// Deletes acknowledged data now that retention gives up.
   public func trimTopic(_ name: TopicName) async throws {
     if try await peers.passOn(.trim, for: name) { return }
-    try await topics.existingTopic(name).log.trim()
+    try await topics.existingTopic(name).maintenance.trim()
   }
 
   /// Deletes the closed ledgers that hold only acknowledged data, whatever the retention is.

@@ -7,11 +7,13 @@ import Topics
 struct BrokerLimits: Sendable {
   /// What all clients have published and bookies have not stored.
   let publishBuffer: PublishBuffer
+  let readMemory: MemoryBudget
   let lookups: RequestLimit
   private let publishRate: BrokerPublishLimit
   private let connections: NIOLockedValueBox<ConnectionLimit> = NIOLockedValueBox(ConnectionLimit())
 
-  init(_ configuration: BrokerConfiguration) {
+  init(_ configuration: BrokerConfiguration, readMemory: MemoryBudget) {
+    self.readMemory = readMemory
     publishBuffer = PublishBuffer(limit: configuration.maxMessagePublishBufferSize)
     lookups = RequestLimit(configuration.maxConcurrentLookupRequest)
     publishRate = BrokerPublishLimit(

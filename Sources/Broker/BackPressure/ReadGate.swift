@@ -9,11 +9,10 @@ struct ReadGate: Hashable, Sendable {
     static let unwritable = Reasons(rawValue: 1 << 0)
     /// Too much of what the connection published is on its way.
     static let publishes = Reasons(rawValue: 1 << 1)
-    /// Too much of what all connections published is on its way.
-    static let publishBuffer = Reasons(rawValue: 1 << 2)
+
     /// Too many of the connection's requests are being worked on.
     static let requests = Reasons(rawValue: 1 << 3)
-    /// Too much waits for a topic's publish rate.
+    /// Too much waits in a topic's publish queue.
     static let topicRate = Reasons(rawValue: 1 << 4)
     /// The broker has taken all that its publish rate allows for now.
     static let brokerRate = Reasons(rawValue: 1 << 5)

@@ -73,7 +73,7 @@ public final class Broker: Sendable {
     directory = TopicDirectory(group: group)
     idleTopics = IdleTopics(on: loop)
     homeExchange = HomeExchange(on: loop)
-    limits = BrokerLimits(configuration)
+    limits = BrokerLimits(configuration, readMemory: context.loader.storage.readMemory)
     resolver = PolicyResolver(context: context)
     replication = ReplicationAccess()
     peers = PeerClient(context: context, resolver: resolver, transport: transport)
@@ -136,6 +136,10 @@ public final class Broker: Sendable {
   package var votes: StoredVotes { context.votes }
 
   package var logger: Logger { context.logger }
+  package var bookies: [BookieInfo] { context.loader.ledgers.registeredBookies }
+  package var storage: StorageQueue { context.loader.storage }
+  /// The bytes of messages that were received and are not stored yet.
+  package var unstoredBytes: Int { limits.publishBuffer.bytes + limits.publishBuffer.queueBudget.bytes }
 
   // MARK: Parts without state, built on demand
 

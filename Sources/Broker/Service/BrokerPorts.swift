@@ -98,6 +98,8 @@ public final class BrokerPorts: Sendable {
     async throws -> Listener
   {
     var options = Connection.Options()
+    // A flooding socket must leave its loop to replication and other clients.
+    options.readsPerTurn = 2
     options.arrivals = context.configuration.arrivals
     let tls = isTLS ? try tlsContext() : nil
     do {

@@ -1,4 +1,6 @@
 import EventLoops
+import Telemetry
+import Transport
 
 /// When a connection is read, and when it waits.
 extension ClientSession {
@@ -10,12 +12,20 @@ extension ClientSession {
     {
       shutGate(.publishes)
     }
-    if pending.bytes > 0, broker.limits.publishBuffer.isFull, !gate.reasons.contains(.publishBuffer) {
-      shutGate(.publishBuffer)
-      broker.limits.publishBuffer.wait(id) { [weak self] in
-        guard let self else { return }
-        eventLoop.execute { self.openGate(.publishBuffer) }
+  }
+
+  /// The last resort when stalled sockets hold all memory for reads, as they can with large messages.
+  func watchOutput() {
+    guard !isOutputWatched, !isClosed, !isWritable else { return }
+    isOutputWatched = true
+    eventLoop.scheduleTask(in: .seconds(5)) { [weak self, before = connection.sentBytes] in
+      guard let self else { return }
+      isOutputWatched = false
+      guard broker.limits.readMemory.hasWaiters, connection.sentBytes == before, connection.waitingBytes > 0 else {
+        return watchOutput()
       }
+      Limit.slowReader.reached()
+      abort("client read no data for 5 seconds while other consumers were waiting for memory", level: .warning)
     }
   }
 

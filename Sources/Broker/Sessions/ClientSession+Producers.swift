@@ -159,6 +159,8 @@ extension ClientSession {
         abandon(grant.producer, of: topic)
         return
       }
+      if publishedNamespaces.first == nil { publishedNamespaces.first = namespace }
+      if publishedNamespaces.first != namespace { publishedNamespaces.areSeveral = true }
       producers[spec.producerID] = .open(life: spec.life, topic, grant.producer, outbox(for: topic.eventLoop))
       var success = ProtoCommandProducerSuccess()
       success.requestID = spec.requestID

@@ -73,6 +73,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   let pending: PendingPublishes
   var pendingRequests = 0
   var lastProducerLife: UInt64 = 0
+  var publishedNamespaces: (first: NamespaceName?, areSeveral: Bool) = (nil, false)
+  var isOutputWatched: Bool = false
   /// Waiting producers whose turn came while they were created, with their topic epochs.
   var earlyReady: [UInt64: Int64] = [:]
   var gate = ReadGate()
@@ -213,6 +215,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   func writabilityChanged(_ connection: Connection) {
     unwritableTicks = 0
+    if !connection.isWritable { watchOutput() }
     if connection.isWritable {
       openGate(.unwritable)
       for case .open(_, _, let consumer, _, let outbox) in consumers.values {
@@ -244,7 +247,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     isClosed = true
     keepAlive?.cancel()
     identity.timer?.cancel()
-    broker.limits.publishBuffer.stopWaiting(id)
+
     pending.report()
     for case .open(_, let topic, let producer, let outbox) in producers.values {
       outbox.append(.closeProducer(topic, producer, requestID: nil))
@@ -383,7 +386,10 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   /// Ends the run of SENDs: whatever comes next stays behind them.
   func passSends() {
     sendingProducer = nil
-    guard let run = sends.take() else { return }
+    guard var run = sends.take() else { return }
+    run.neighbors =
+      publishedNamespaces.areSeveral || !consumers.isEmpty
+      ? .others : producers.count > 1 ? .producersOfItsNamespace : .nobody
     // Of a producer that was closed a moment ago, its client knows that nothing it still sends is stored.
     guard case .open(_, let topic, let producer, let outbox) = producers[run.producerID] else {
       policyFeeds[run.producerID]?.receive(run, on: self)
@@ -434,8 +440,10 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))
     command.consumerEpoch = epoch
     let (entries, hasAckSets) = (batch.entries, !batch.ackSets.isEmpty)
+    // A slice that waits for a stalled socket would keep its whole buffer in memory.
+    let copyLimit: Int = broker.limits.readMemory.isTight ? .max : Self.copyLimit
     var capacity = 48 * entries.count
-    for index in entries.indices where entries.size(at: index) <= Self.copyLimit { capacity += entries.size(at: index) }
+    for index in entries.indices where entries.size(at: index) <= copyLimit { capacity += entries.size(at: index) }
     var buffer = ByteBuffer(capacity: capacity)
     if let first = entries.indices.first { sink.ids.willDeliver(from: entries.label(at: first).position) }
     let ids = sink.ids
@@ -446,7 +454,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       command.redeliveryCount = label.redeliveryCount
       if hasAckSets { command.ackSet = batch.ackSets[label.position] ?? [] }
       PulsarFrameEncoder.encode(command, payloadLength: sent.count, into: &buffer)
-      if sent.upperBound <= Self.copyLimit {
+      if sent.upperBound <= copyLimit {
         entries.withBytes(at: index) { _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[sent])) }
       } else {
         connection.write(buffer)

@@ -18,7 +18,20 @@ struct LeaseHold {
     let deadline: NIODeadline = .now() + .milliseconds(LeaseStanding.permitWait)
     var replies: [PublishReply] = []
     var acks: [TransactionalAck] = []
-    var deliveries: [(batch: Deliveries, epoch: UInt64?, sink: SessionConsumerSink)] = []
+    var deliveries: [(batch: Deliveries, epoch: UInt64?, sink: SessionConsumerSink, charge: Charge)] = []
+  }
+
+  /// Counts held messages against the memory for reads, until they are sent or dropped.
+  fileprivate final class Charge {
+    private let budget: MemoryBudget
+    private let bytes: Int
+
+    init(_ bytes: Int, to budget: MemoryBudget) {
+      (self.bytes, self.budget) = (bytes, budget)
+      budget.charge(bytes)
+    }
+
+    deinit { budget.charge(-bytes) }
   }
 
   private static let interval: TimeAmount = .milliseconds(20)
@@ -49,7 +62,8 @@ struct LeaseHold {
   /// Returns whether the messages must wait.
   func keeps(_ batch: Deliveries, epoch: UInt64?, for sink: SessionConsumerSink) -> Bool {
     guard case .open(let topic, _, _, _, _) = session.consumers[sink.consumerID], mustWait(topic) else { return false }
-    waiting[topic.name.namespace]?.deliveries.append((batch, epoch, sink))
+    waiting[topic.name.namespace]?.deliveries.append(
+      (batch, epoch, sink, Charge(batch.bytes, to: session.broker.limits.readMemory)))
     return true
   }
 
@@ -89,7 +103,7 @@ struct LeaseHold {
     for ack in held.acks {
       ack.release(held.lease.isHeld ? nil : BrokerError.notReady("This region has lost the lease of \(namespace)"))
     }
-    for (batch, epoch, sink) in held.deliveries { session.deliver(batch, epoch: epoch, to: sink) }
+    for (batch, epoch, sink, _) in held.deliveries { session.deliver(batch, epoch: epoch, to: sink) }
   }
 
   /// Closes the producers and consumers of these namespaces, so that their clients look for the active region.

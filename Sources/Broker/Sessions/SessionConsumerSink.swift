@@ -34,6 +34,7 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
     (self.topic, partition) = (topic, Int32(topic.partition ?? -1))
     schemas = session.broker.context.schemas
     self.session = session
+    session.connection.chargeOutput(to: session.broker.limits.readMemory)
   }
 
   var isWritable: Bool { session.isWritable }
@@ -50,7 +51,12 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   func deliver(_ batch: Deliveries) {
     let shown: Deliveries =
       schemas.index.hasAliases ? batch.translated(by: schemas.index.aliases(in: schemas.prefix(topic))) : batch
-    onSession { [epoch] session, sink in session.deliver(shown, epoch: epoch, to: sink) }
+    let (memory, bytes): (MemoryBudget, Int) = (session.broker.limits.readMemory, batch.bytes)
+    memory.charge(bytes)
+    onSession { [epoch] session, sink in
+      session.deliver(shown, epoch: epoch, to: sink)
+      memory.charge(-bytes)
+    }
   }
 
   func activeConsumerChanged(isActive: Bool) {

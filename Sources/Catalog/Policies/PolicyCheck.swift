@@ -35,6 +35,11 @@ enum PolicyCheck {
     throw PolicyError(.preconditionFailed, "Invalid replication weight \(weight): expected 1 to 100")
   }
 
+  static func lagTarget(_ ms: Int64) throws(PolicyError) {
+    guard !(100...86_400_000).contains(ms) else { return }
+    throw PolicyError(.preconditionFailed, "Invalid lag target of \(ms) ms: expected 100ms to 1d")
+  }
+
   static func quotas(_ quotas: [String: BacklogQuota]) throws(PolicyError) {
     for (type, quota) in quotas { try quota.check(type) }
   }

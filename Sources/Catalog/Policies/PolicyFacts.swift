@@ -76,7 +76,7 @@ public struct PolicyVerb: Sendable {
     case publishRate, dispatchRate, subscribeRate, persistence, retention, timeToLive, minutes, messageSize
     case inactiveTopics, delayedDelivery, topicCreation, schemaCompatibility, subscriptionTypes, replicationQuorum
     case offloadSize, offloadAge, offloadLag, offloadPolicies
-    case replicationBacklogLimit, replicationStartTime, replicationBandwidth, replicationWeight
+    case replicationBacklogLimit, replicationStartTime, replicationBandwidth, replicationWeight, lagTarget
   }
 
   /// Behind `get-`, `set-` and `remove-` of `meridian namespaces`.

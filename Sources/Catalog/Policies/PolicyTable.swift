@@ -65,6 +65,12 @@ public final class PolicyTable: Sendable {
     .byDefault(1).shown(ifUnset: 1).checked(PolicyCheck.replicationWeight)
     .verb("replication-weight", .replicationWeight, example: "--weight 4")
 
+  package let lagTarget: Policy<Int64> = Policy<Int64>("the replication lag that producers are slowed to stay within")
+    .namespace("lagTargetMs", path: "lagTarget")
+    .checked(PolicyCheck.lagTarget)
+    .verb("lag-target", .lagTarget, example: "2s")
+    .arrives(.synced)
+
   package let replicateSubscriptions: Policy<Bool> = Policy("whether all durable subscriptions are replicated")
     .namespace("replicateSubscriptions")
     .byDefault(false).shown(ifUnset: false)

@@ -58,6 +58,7 @@ enum PolicyCommands<Target: PolicyTarget> {
       case .replicationBacklogLimit: set(ReplicationBacklogLimitOptions())
       case .replicationBandwidth: set(ReplicationBandwidthOptions())
       case .replicationWeight: set(ReplicationWeightOptions())
+      case .lagTarget: set(LagTargetOptions())
       case .replicationStartTime: set(ReplicationStartTimeOptions())
       }
     return [

@@ -15,3 +15,11 @@ struct ReplicationQuorumOptions: PolicyOptions {
     .object(["regions": .integer(regions), "maxLagMs": .integer((maxLag?.amount.nanoseconds ?? 0) / 1_000_000)])
   }
 }
+
+/// The lag that producers are slowed to stay within.
+struct LagTargetOptions: PolicyOptions {
+  @Argument(help: "Lag from 100ms to 1d, such as 2s. Producers are slowed while the link works, and never stopped.")
+  var target: DurationArgument
+
+  var body: JSONValue { .integer(target.amount.nanoseconds / 1_000_000) }
+}

@@ -22,7 +22,7 @@ package struct SlotOwner: Hashable, Sendable {
 package struct FairSlots: Sendable {
   /// A request is admitted while less than each limit is in use, so a costly one is never starved by cheap ones.
   package struct Limits: Sendable {
-    fileprivate let total: Int
+    fileprivate var total: Int
     fileprivate let tenant: Int
     fileprivate let namespace: Int
     fileprivate let store: Int
@@ -50,7 +50,7 @@ package struct FairSlots: Sendable {
     var lastTurn: Int = 0
   }
 
-  private let limits: Limits
+  private var limits: Limits
   /// Numbers the events, and is the source of tickets.
   private var clock: Int = 0
   private var total: Int = 0
@@ -86,6 +86,12 @@ package struct FairSlots: Sendable {
       return []
     }
     account(request.owner, requests: -1, slots: -1, cost: request.cost)
+    return resize(total: limits.total)
+  }
+
+  /// Changes the total limit. Returns the tickets that get a slot as a result.
+  package mutating func resize(total: Int) -> [Int] {
+    limits.total = max(1, total)
     var granted: [Int] = []
     while let owner: SlotOwner = nextOwner, let next: Int = queues[owner]?.first {
       grant(next)

@@ -47,3 +47,12 @@ extension NIODeadline: CustomStringConvertible {
   /// Nanoseconds of the clock.
   public var description: String { "\(value) ns" }
 }
+
+extension NIODeadline {
+  /// A time within the last tenth of `delay` from now, which all timers with that delay share. They then run in one turn of
+  /// their loop, and their writes share system calls and syncs.
+  package static func shared(within delay: TimeAmount) -> NIODeadline {
+    let step: UInt64 = UInt64(Swift.max(1, delay.nanoseconds / 10))
+    return .uptimeNanoseconds((now() + delay).uptimeNanoseconds / step * step)
+  }
+}

@@ -1,6 +1,6 @@
 import EventLoops
 
-/// A token bucket that may be overdrawn: the size of an entry on the wire is known only after it was written.
+/// A ``TokenBucket`` with reservations: the size of an entry on the wire is known only after it was written.
 struct ByteBucket: Sendable {
   /// An idle bucket saves up the allowance of this many seconds.
   static let burstSeconds: Double = 0.2
@@ -8,9 +8,9 @@ struct ByteBucket: Sendable {
   static let unlimited: Double = 1e15
 
   /// Bytes per second.
-  private(set) var rate: Double = ByteBucket.unlimited
-  private var tokens: Double = ByteBucket.unlimited
-  private var filledAt: NIODeadline = .distantPast
+  var rate: Double { bucket.perSecond }
+  private var tokens: Double { bucket.tokens }
+  private var bucket: TokenBucket = Self.open(now: .distantPast)
   /// Bytes that streams were granted and have not written yet.
   var reserved: Int = 0
 
@@ -26,13 +26,13 @@ struct ByteBucket: Sendable {
 
   /// Adds the allowance up to `now`, and continues at `newRate`.
   mutating func refill(at newRate: Double, now: NIODeadline) {
-    if now > filledAt {
-      tokens += rate * Double((now - filledAt).nanoseconds) / 1e9
-      filledAt = now
-    }
-    rate = newRate
-    tokens = rate == Self.unlimited ? rate : min(tokens, rate * Self.burstSeconds)
+    guard newRate != Self.unlimited else { return bucket = Self.open(now: now) }
+    bucket.change(perSecond: newRate, capacity: newRate * Self.burstSeconds, now: now)
   }
 
-  mutating func charge(_ bytes: Int) { tokens -= Double(bytes) }
+  mutating func charge(_ bytes: Int) { bucket.take(Double(bytes), now: .distantPast) }
+
+  private static func open(now: NIODeadline) -> TokenBucket {
+    TokenBucket(perSecond: unlimited, capacity: unlimited, now: now)
+  }
 }

@@ -4,7 +4,7 @@ import Queues
 /// Limits the backlog reads that the streams of one connection start in one turn of their loop, so that the loop serves its
 /// other sockets in between. Confined to that loop.
 final class BacklogGate: @unchecked Sendable {
-  private static let bytesPerTurn: Int = 128 << 10
+  private static let bytesPerTurn: Int = 512 << 10
 
   private let eventLoop: any EventLoop
   private var admitted: Int = 0

@@ -128,7 +128,7 @@ enum LagAccount {
       case .window: return "window full"
       case .connection: return "connection saturated"
       case .source: return "source read"
-      case .publishLatency: return "giving way to publishes"
+
       case .refillRate: return "refill rate"
       case .dispatchRate: return "replicatorDispatchRate"
       }

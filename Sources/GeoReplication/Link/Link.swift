@@ -58,6 +58,7 @@ final class Link: @unchecked Sendable {
   let traffic: TrafficMeter
   /// The bytes that the streams may have in flight together.
   let budget: LinkBudget
+  let openings: StreamOpenings = StreamOpenings()
   /// Enforces the bandwidth limits.
   let pacer: LinkPacer
   let turnRequests: ConcurrencyLimit = ConcurrencyLimit(StreamTurn.requestsPerLink)

@@ -12,7 +12,7 @@ import Topics
 /// It is one producer on one connection, and ends once. Confined to the topic's loop, which is the connection's.
 ///
 /// Before each read it checks, in this order, the socket, `replicatorDispatchRate`, the refill rate, its window, the
-/// pace of background work, the bandwidth limits and the link's budget.
+/// bandwidth limits and the link's budget.
 final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   /// How the remote acknowledges.
   enum Mode: Sendable {
@@ -28,7 +28,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   struct Reservation {
     fileprivate let entries: Int
     fileprivate let bytes: Int
-    fileprivate let isBackground: Bool
+
   }
 
   enum Turn {
@@ -57,9 +57,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   private let share: BudgetShare
   private var throttle: ReplicatorThrottle?
   private var refillThrottle: RefillThrottle = RefillThrottle()
-  /// Nil until the stream has a backlog while background work is limited.
-  private var background: BackgroundShare?
-  private let storedBytesAtStart: Int64
+
   private var stall: StallWatch = StallWatch()
   private var audit: ReplicationAudit = ReplicationAudit()
   /// The last failover epoch whose entries the destination accepts now.
@@ -76,7 +74,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   ) {
     self.source = source
     (self.link, self.epoch, topic) = (link, epoch, source.topic)
-    storedBytesAtStart = source.topic.storedBytes
+
     resume = { [weak source] in source?.pump() }
     writer = LinkStreamWriter(on: connection, of: link, in: topic.name.namespace, from: origin)
     share = link.budget.addStream(on: connection, in: topic.name.namespace, onTurn: resume)
@@ -119,7 +117,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   func close(isComplete: Bool = false) {
     turn.take()?.cancel()
     chargeRates()
-    background = nil
+
     share.close()
     writer.close(isComplete: isComplete)
   }
@@ -158,22 +156,13 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     guard let paced = refillThrottle.reserve(for: topic, on: link, resume: resume) else { return .limited(.refillRate) }
     guard window > 0 else { return .limited(.window) }
     let backlog: Int = Int(topic.history.sizeInBytes(from: first))
-    guard let spare = backgroundAllowance(backlog: backlog) else { return .limited(.publishLatency) }
+
     guard let allowed = writer.allowance(backlog: unsentBytes() ?? backlog) else { return .limited(.window) }
     guard let reserved = share.reserve(backlog: backlog, weight: topic.policies.replicationWeight) else {
       return .queued
     }
-    let bytes: Int = min(min(window, min(paced, spare)), min(allowed, reserved))
-    return .granted(Reservation(entries: entries, bytes: bytes, isBackground: spare < .max))
-  }
-
-  private func backgroundAllowance(backlog: Int) -> Int? {
-    guard let pacer = topic.backlogPacer else { return .max }
-    if background == nil, backlog > pacer.negligibleBytes, pacer.isLimiting(now: .now()) {
-      background = BackgroundShare(of: pacer, on: topic.eventLoop, appended: storedBytesAtStart)
-    }
-    guard let background else { return .max }
-    return background.allowance(backlog: backlog, appended: topic.storedBytes, resume: resume)
+    let bytes: Int = min(min(window, paced), min(allowed, reserved))
+    return .granted(Reservation(entries: entries, bytes: bytes))
   }
 
   /// The source has no use for the link's budget at the moment.
@@ -184,7 +173,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     from first: Position, _ size: Reservation, completion: @escaping (Result<LogEntries, TopicLogError>) -> Void
   ) {
     // Entries that are read ahead would leave the cache before a waiting stream's next turn.
-    let readAhead: Bool = size.entries > 1 && !size.isBackground && !share.hasWaited && writer.pacer?.hasWaited != true
+    let readAhead: Bool = size.entries > 1 && !share.hasWaited && writer.pacer?.hasWaited != true
     guard let compression = writer.compression, let limit = compression.readLimit else {
       return topic.history.read(
         from: first, maxEntries: size.entries, maxBytes: size.bytes, readAhead: readAhead, completion: completion)
@@ -200,9 +189,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
 
   /// Whether the result of a read fits the budget. If not, it has to be read again.
   func admits(_ entries: LogEntries) -> Bool {
-    let bytes: Int = entries.byteCount
-    background?.used(bytes)
-    return share.admits(entries: entries.count, bytes: bytes)
+    share.admits(entries: entries.count, bytes: entries.byteCount)
   }
 
   // MARK: Writing

@@ -227,12 +227,20 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     guard relay?.owesRestored(to: link.remote) != true else {
       return fail(epoch, "waiting for the refill to send this region's earlier messages", isOfTopic: false)
     }
+    link.openings.admit(for: SlotOwner(path: topic.log.name), on: eventLoop) { [weak self] done in
+      guard let self, isOpening(epoch), !following.isIndirect, !isParked else { return done() }
+      connect(epoch, done)
+    }
+  }
+
+  private func connect(_ epoch: UInt64, _ done: @escaping @Sendable () -> Void) {
     let whole = topic.name.partition == nil ? nil : topic.name.partitionedTopic
     let partitions = whole.flatMap { link.partitions(of: $0) } ?? 0
     link.owner(of: topic.name, last: owner, on: eventLoop).whenComplete { [weak self] result in
-      guard let self, isOpening(epoch) else { return }
+      guard let self, isOpening(epoch) else { return done() }
       switch result {
       case .failure(let error):
+        done()
         if link.status.isUp { owner = nil }
         fail(epoch, ErrorText.describe(error))
       case .success(let connection):
@@ -246,6 +254,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
           producerID: stream.producerID, epoch: epoch, on: connection,
           onAnswer: { stream.noteAnswer(promised: $0, $1) }
         ).whenComplete { [weak self] result in
+          done()
           guard let self, isOpening(epoch), self.stream === stream else { return stream.close() }
           switch result {
           case .failure(let error):

@@ -5,7 +5,7 @@ import Catalog
 struct ReplicatorFigures {
   /// What keeps entries that wait from being sent.
   enum Limiter: Sendable {
-    case none, window, connection, source, dispatchRate, refillRate, publishLatency
+    case none, window, connection, source, dispatchRate, refillRate
   }
 
   /// What the remote acknowledged.

@@ -320,7 +320,10 @@ public final class ReplicationService: TopicReplicatorFactory {
       let relayed: [String: [ReplicatorSample]] = Dictionary(
         grouping: samples.filter { !$0.via.isEmpty }, by: \.topic.namespace.description)
       namespaces += rest.adding(to: loaded, remote: remote).map {
-        paths.annotate($0, samples: relayed[$0.namespace] ?? [])
+        var lag: NamespaceLag = paths.annotate($0, samples: relayed[$0.namespace] ?? [])
+        lag.targetSeconds = (try? NamespaceName(lag.namespace)).flatMap { policies.cachedPolicies(for: $0)?.lagTarget }
+          .map { Double($0) / 1000 }
+        return lag
       }
     }
     return (reports, namespaces, WallClock.nowMs())

@@ -63,6 +63,8 @@ final class BookieDirectory: Sendable {
   /// How often a bookie was put into quarantine.
   var quarantines: Int64 { state.withLockedValue { $0.quarantines } }
 
+  func noteBusy(_ bookie: String) { state.withLockedValue { $0.reputation.wasBusy(bookie, now: .now()) } }
+
   /// Remembers that the bookie failed.
   func noteFailure(of bookie: String, count: Int = 1) {
     let now = NIODeadline.now()

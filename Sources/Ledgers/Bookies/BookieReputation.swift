@@ -21,6 +21,7 @@ struct BookieReputation {
     var quarantinedUntil = NIODeadline.uptimeNanoseconds(0)
     var intervalEnd = NIODeadline.uptimeNanoseconds(0)
     var errors = 0
+    var busyUntil: NIODeadline = .distantPast
   }
 
   private let limits: Limits
@@ -39,11 +40,16 @@ struct BookieReputation {
       record.intervalEnd = now + limits.interval
       record.errors = 0
     }
-    record.errors += count
+    if record.busyUntil <= now { record.errors += count }
     guard limits.threshold > 0, record.errors >= limits.threshold, record.quarantinedUntil <= now else { return false }
     record.quarantinedUntil = now + limits.quarantine
     record.errors = 0
     return true
+  }
+
+  /// The bookie is working, but has more requests than it can answer in time. A quarantine would only overload the others.
+  mutating func wasBusy(_ bookie: String, now: NIODeadline) {
+    records[bookie, default: Record()].busyUntil = now + .seconds(5)
   }
 
   /// The bookie did what it was asked.
@@ -55,7 +61,8 @@ struct BookieReputation {
   mutating func avoided(now: NIODeadline) -> Set<String> {
     guard !records.isEmpty else { return [] }
     records = records.filter {
-      $0.value.suspectUntil > now || $0.value.quarantinedUntil > now || $0.value.intervalEnd > now
+      $0.value.suspectUntil > now || $0.value.quarantinedUntil > now
+        || max($0.value.intervalEnd, $0.value.busyUntil) > now
     }
     return Set(records.lazy.filter { $0.value.suspectUntil > now || $0.value.quarantinedUntil > now }.map(\.key))
   }

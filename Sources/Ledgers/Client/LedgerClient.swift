@@ -13,7 +13,7 @@ public final class LedgerClient: Sendable {
     var isShutDown = false
   }
 
-  let configuration: LedgerClientConfiguration
+  package let configuration: LedgerClientConfiguration
   let logger: Logger
   let directory: BookieDirectory
   let store: LedgerMetadataStore
@@ -23,8 +23,7 @@ public final class LedgerClient: Sendable {
   private let repairs: RepairQueue
   private let deletions: DeletionNotes
   let counters = LedgerClientCounters()
-  /// Nil if background work is not paced.
-  package let backgroundPacer: BackgroundPacer?
+
   private let readAheadBudget: ReadAheadBudget
   private let state = NIOLockedValueBox(State())
 
@@ -50,8 +49,7 @@ public final class LedgerClient: Sendable {
     self.repairs = RepairQueue(store: marks, delay: configuration.repairDelay, logger: logger)
     self.deletions = DeletionNotes(store: metadata, loop: group.next())
     self.readAheadBudget = ReadAheadBudget(limit: configuration.readAheadBytesOfAllLedgers)
-    let minimum: Int = configuration.minimumBackgroundBytesPerSecond
-    self.backgroundPacer = minimum > 0 ? BackgroundPacer(minimumBytesPerSecond: minimum) : nil
+
     self.group = group
     self.selector = EnsembleSelector(directory: directory, placement: configuration.placement)
   }

@@ -46,7 +46,7 @@ public struct LedgerClientConfiguration: Sendable {
   public var readAheadBytesPerLedger = 4 << 20
   /// Payload that all handles together read before they are asked for.
   public var readAheadBytesOfAllLedgers = 64 << 20
-  /// The rate that replication backlogs and offloads keep while they give way to small publishes; 0: they do not give way.
+  /// The rate at which backlogs are read without waiting for their turn; 0: they never wait.
   public var minimumBackgroundBytesPerSecond: Int = 8 << 20
   /// Reads of one range in flight at once.
   public var maximumReadsInFlight: Int = 64

@@ -37,6 +37,7 @@ final class BookieConnection: @unchecked Sendable {
   private var isTimerScheduled = false
   private var lastReceived = NIODeadline.now()
   private var failedAttempts = 0
+  private var lastStored: NIODeadline = .distantPast
   private var plain = PlainRequests()
   /// What has to wait for an answer that it could be taken for.
   private var held: [BookieRequest] = []
@@ -300,6 +301,10 @@ final class BookieConnection: @unchecked Sendable {
 
   private func answered(_ add: AddResponse) {
     let key = PlainRequests.Key(ledgerID: add.ledgerID, entryID: add.entryID, isAdd: true)
+    if add.code == .ok { lastStored = lastReceived }
+    if add.code == .tooManyRequests, lastStored + configuration.addEntryTimeout > lastReceived {
+      directory.noteBusy(bookieID)
+    }
     var done = 0
     while done < add.count {
       let found = waiter(add.requestID.map { $0 &+ UInt64(done) }, count: add.count - done, key)
@@ -393,6 +398,9 @@ final class BookieConnection: @unchecked Sendable {
     let count = expired.reduce(0) { $0 + $1.count }
     logger.info(
       "bookie requests timed out", metadata: ["bookie": "\(bookieID)", "count": "\(count)"])
+    // A bookie whose journal hangs still answers reads.
+    let hasAdds: Bool = expired.contains { if case .add = $0 { true } else { false } }
+    if (hasAdds ? lastStored : lastReceived) + configuration.readEntryTimeout > now { directory.noteBusy(bookieID) }
     if affectsReputation { directory.noteFailure(of: bookieID, count: min(count, 10)) }
     for waiter in expired { waiter.fail() }
     // A peer that has been silent for as long as a request may take is not worth waiting for; nor is one that takes no

@@ -16,6 +16,9 @@ struct BookieReadHealth {
   private var records: [String: Record] = [:]
   private var latencies = ReadLatencies()
   private let maximumOutstanding: Int
+  /// Each read earns one, and a speculative read costs 20. Slow bookies therefore get at most 5% more reads.
+  private var speculationCredit: Int = BookieReadHealth.mostCredit
+  private static let mostCredit: Int = 20 * 256
 
   /// - Parameter maximumOutstanding: reads without an answer beyond which a bookie counts as slow
   ///   (`readReorderThresholdPendingRequests`).
@@ -25,7 +28,10 @@ struct BookieReadHealth {
 
   mutating func asked(_ bookie: String) {
     records[bookie, default: Record()].outstanding += 1
+    speculationCredit = min(Self.mostCredit, speculationCredit + 1)
   }
+
+  mutating func speculated(_ reads: Int) { speculationCredit = max(-Self.mostCredit, speculationCredit - 20 * reads) }
 
   /// The bookie answered, or did not (nil) and the time is what was waited.
   mutating func answered(_ bookie: String, after latency: TimeAmount, isAnswer: Bool) {
@@ -60,7 +66,7 @@ struct BookieReadHealth {
 
   /// After how long a second replica is asked: a multiple of the given percentile of reads, within bounds.
   func speculativeDelay(percentile: Double, shortest: TimeAmount, longest: TimeAmount) -> TimeAmount {
-    guard let usual = latencies.percentile(percentile) else { return longest }
+    guard speculationCredit > 0, let usual = latencies.percentile(percentile) else { return longest }
     return max(shortest, min(longest, .nanoseconds(usual.nanoseconds * 2)))
   }
 

@@ -140,6 +140,7 @@ final class LedgerReadOperation: @unchecked Sendable {
       self.timer = nil
       let before = self.actions.count
       self.reader.tick(now: .now(), &self.actions)
+      self.bookies.health.speculated(self.actions.count - before)
       self.bookies.figures.speculativeReads += Int64(self.actions.count - before)
       self.perform()
     }

@@ -14,7 +14,7 @@ struct PolicyValueReader {
       switch flags {
       case .timeToLive, .offloadAge: self = .seconds
       case .minutes: self = .minutes
-      case .offloadLag: self = .milliseconds
+      case .offloadLag, .lagTarget: self = .milliseconds
       case .compactionThreshold, .offloadSize: self = .bytes
       case .replicationStartTime: self = .instant
       default: self.init(field: key)

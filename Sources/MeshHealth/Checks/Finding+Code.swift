@@ -5,7 +5,7 @@ extension Finding {
     case report, truncatedReport, silentSource, linkLag, namespaceLag, link, path, linkWarning, canary, pause
     case certificate, certificateRenewal, gap, loss, relayedLoss, blockedRelay, quorumState, backlogLimit
     case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift, missingClients
-    case epochs, stalledConsumer, autoFailover
+    case epochs, stalledConsumer, autoFailover, lagTarget, bottleneck, diskSpace
     /// From an old report. The certificate may have been renewed since, so it is part of no verdict.
     case lastKnownCertificate
     /// A rebuilt region does not admit clients yet.

@@ -31,12 +31,13 @@ struct LinkChecks {
     let via: String = own.via.map { " (relayed via \($0.joined(separator: ",")))" } ?? ""
     let suspect: String =
       own.isIndirect == true ? "each link of the path" : "`meridian clusters get \(own.to)` and the network path"
+    let cause: String? = own.state == .behind ? LoadChecks(lag: lag).cause(from: link.from, to: own.to) : nil
     return Finding(
       own.isIndirect == true ? .path : .link, own.state == .ok || own.state == .catchingUp ? .ok : .warning,
       of: link.subject, "\(own.state.rawValue)\(via) \(own.reason)",
       remedy: own.pausedTopics != nil && own.state == .behind
         ? "A pause holds back messages. `meridian replication pauses` shows how to resume."
-        : "Check \(suspect); `meridian lag` shows the backlog.")
+        : cause ?? "Check \(suspect); `meridian lag` shows the backlog.")
   }
 
   private func pauses(of region: String, _ links: [MeshLag.Link]) -> [Finding] {

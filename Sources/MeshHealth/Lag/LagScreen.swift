@@ -84,7 +84,7 @@ public struct LagScreen: Sendable {
       escaped(sentences.pauses),
       escaped(sentences.canaries),
       escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
-      escaped(sentences.epochs),
+      escaped(sentences.epochs), escaped(sentences.load),
       escaped(sentences.losses), tables.matrix, tables.links, style.history ? tables.history : [],
       escaped(sentences.gaps), tables.namespaces, subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
       escaped(notices),
@@ -113,7 +113,9 @@ public struct LagScreen: Sendable {
     return ([verdict.name] + parts).joined(separator: "  ").printable
   }
 
-  private var limitHeadline: String? { findings.headline(of: .backlogLimit) ?? findings.headline(of: .epochs) }
+  private var limitHeadline: String? {
+    findings.headline(of: .backlogLimit) ?? findings.headline(of: .epochs) ?? findings.headline(of: .lagTarget)
+  }
   private var quorumHeadline: String? { findings.headline(of: .quorumState) }
   private var sentences: LagSentences {
     LagSentences(lag: lag, findings: findings, thresholds: thresholds, style: style)

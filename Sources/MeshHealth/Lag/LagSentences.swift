@@ -87,6 +87,11 @@ struct LagSentences {
 
   var epochs: [String] { limited(findings.with(.epochs)) { ["EPOCHS: \($0.sentences)"] } }
 
+  var load: [String] {
+    limited(findings.with(.lagTarget)) { ["LAG TARGET: \($0.sentences)"] }
+      + limited(findings.with(.bottleneck)) { ["BUSY: In \($0.subject.link), \($0.sentences)"] }
+  }
+
   var backlogLimits: [String] {
     limited(findings.with(.backlogLimit).atLeast(.notice)) { ["BACKLOG LIMIT: \($0.text)."] }
   }

@@ -115,6 +115,8 @@ public struct MeshLag: Sendable, Equatable {
   var blockedRelays: [BlockedRelay] = []
   var destinationGaps: [DestinationGaps] = []
   var quorums: [RegionQuorum] = []
+  /// By region. A tenant's view has none, because they name other tenants.
+  var loads: [String: RegionLoad] = [:]
   var missingClients: [ClientArrival] = []
   /// The last report that the mesh has of each silent region whose figures here come from this machine's memory.
   var meshReports: [String: RegionStatus] = [:]

@@ -44,7 +44,7 @@ package struct MeshSummary {
       findings.with(.linkLag, .canary).atLeast(.warning).isEmpty ? nil : sentences.headline, sentences.losses.first,
       lag.losslessTakeover, findings.autoFailoverHeadline, findings.headline(of: .missingClients),
       findings.headline(of: .quorumState),
-      findings.headline(of: .backlogLimit),
+      findings.headline(of: .backlogLimit), findings.headline(of: .lagTarget),
       findings.headline(of: .epochs),
       findings.canaryHeadline,
       sentences.blockedRelays.first, findings.with(.gap).atLeast(.notice).worstFirst.first?.text,

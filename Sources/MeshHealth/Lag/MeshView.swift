@@ -154,6 +154,7 @@ package struct MeshView: Sendable {
       let (name, isCurrent) = (member.region.name, member.region.isCurrent)
       lag.links += member.links
       lag.meshReports[name] = member.relayed
+      if isCurrent { lag.loads[name] = status.load }
       lag.namespaces += status.report.namespaces.map { .init(from: name, isCurrent: isCurrent, lag: $0) }
       for state in status.namespaces {
         lag.routes += state.destinations.map { .init(namespace: state.namespace, from: name, to: $0) }

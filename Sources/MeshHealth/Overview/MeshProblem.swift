@@ -26,7 +26,8 @@ struct MeshProblem: Encodable {
     case .loss, .relayedLoss, .blockedRelay, .gap, .missingClients: finding.sentences
     case .quorumState where finding.headline != nil: "QUORUM: \(finding.sentences)"
     case .backlogLimit: "BACKLOG LIMIT: \(finding.text)."
-    case .epochs, .autoFailover: finding.sentences
+    case .bottleneck, .diskSpace: "In \(finding.subject.link), \(finding.sentences)"
+    case .epochs, .autoFailover, .lagTarget: finding.sentences
     case .silentSource: finding.text
     case .pause: "In \(finding.subject.link), \(finding.text)."
     default: nil

@@ -32,6 +32,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var missingClients: [ClientArrival]?
   /// Nil if the region votes on no namespace.
   package var votes: [VoterReport]?
+  /// Nil if nothing is saturated or filling up.
+  package var load: RegionLoad?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.

@@ -219,7 +219,7 @@ extension KeyClassification {
       topicOrderedExecutorThreadNum lazyCursorRecovery httpRequestsMaxPerSecond
       bookkeeperNumberOfChannelsPerBookie bookkeeperUseV2WireProtocol
       bookkeeperClientThrottleValue bookkeeperClientNumWorkerThreads bookkeeperClientNumIoThreads
-      bookkeeperClientSeparatedIoThreadsEnabled managedLedgerCacheCopyEntries managedLedgerMaxReadsInFlightSizeInMB
+      bookkeeperClientSeparatedIoThreadsEnabled managedLedgerCacheCopyEntries
       managedLedgerMaxReadsInFlightPermitsAcquireTimeoutMillis managedLedgerMaxReadsInFlightPermitsAcquireQueueSize
       managedLedgerCacheEvictionWatermark managedLedgerCacheEvictionFrequency managedLedgerCacheEvictionIntervalMs
       managedLedgerCursorBackloggedThreshold managedLedgerNumSchedulerThreads

@@ -12,14 +12,16 @@ package final class MeshReporter: MeshReporting {
   struct Part: Codable, Sendable {
     var survey: TopicSurvey.Result
     var book: ReportBook.Contents
+    var load: RegionLoad?
   }
 
   /// How often metadata is read for what other brokers have stored.
   private static let reloadInterval: TimeAmount = .seconds(10)
-  private static let manyVotes: Int = 50
+  private static let manyNamespaces: Int = 50
   private static let manyTopics: Int = 1000
 
   let arrivals: ArrivalWatch
+  let load: LoadWatch
   private let broker: Broker
   private let replication: ReplicationService
   private let lag: RegionLag
@@ -39,6 +41,7 @@ package final class MeshReporter: MeshReporting {
     store = ReportStore(broker.policies.metadata)
     survey = TopicSurvey(of: broker, logger: logger)
     arrivals = ArrivalWatch(of: broker)
+    load = LoadWatch(of: broker)
     namespaces = NamespaceStates(of: broker)
     book = NIOLockedValueBox(ReportBook(region: replication.region))
     exchange = ReportExchange(of: broker, book: book, logger: logger)
@@ -54,6 +57,7 @@ package final class MeshReporter: MeshReporting {
         await self.save()
         await self.arrivals.save()
       },
+      repeating(every: LoadWatch.interval, on: group) { self.load.sample() },
       repeating(every: .milliseconds(500), on: group) { await self.survey.catchUp() },
       repeating(every: Self.reloadInterval, on: group) { if self.broker.ownership != nil { await self.reload() } },
     ]
@@ -81,7 +85,9 @@ package final class MeshReporter: MeshReporting {
     let linked = replication.channels.compactMap { channel in channel.remoteIncarnation.map { (channel.remote, $0) } }
     let context = TopicSurvey.Context(
       book: contents, linked: Dictionary(linked) { first, _ in first }, unreachable: unreachable.withLockedValue { $0 })
-    return Part(survey: isRoutine ? await survey.runUnlessCalm(context) : await survey.run(context), book: contents)
+    return Part(
+      survey: isRoutine ? await survey.runUnlessCalm(context) : await survey.run(context), book: contents,
+      load: load.current)
   }
 
   // MARK: MeshReporting
@@ -182,6 +188,7 @@ package final class MeshReporter: MeshReporting {
     status.stalledConsumers = StalledConsumer.longest(of: surveys.flatMap { $0.stalledConsumers ?? [] })
     status.addSafeguards(of: surveys)
     status.votes = votes
+    status.load = RegionLoad(uniting: ([own] + parts).compactMap(\.load))
     status.missingClients = arrivals.observe(surveys)
     if parts.count == others.count, surveys.allSatisfy({ $0.blockedRelays != nil }) {
       status.blockedRelays = BlockedRelay.uniting(surveys.flatMap { $0.blockedRelays ?? [] })
@@ -207,9 +214,11 @@ package final class MeshReporter: MeshReporting {
 
   // MARK: Periodic work
 
-  /// A status costs more if it needs an answer from each broker, or describes many votes or loaded topics.
+  /// A status costs more if it needs an answer from each broker, or describes many namespaces or loaded topics.
   private var reportInterval: TimeAmount {
-    let isSmall: Bool = broker.votes.all.count <= Self.manyVotes && broker.directory.count <= Self.manyTopics
+    let isSmall: Bool =
+      max(broker.votes.all.count, broker.policies.replicatedNamespaces().count) <= Self.manyNamespaces
+      && broker.directory.count <= Self.manyTopics
     return broker.ownership == nil && isSmall ? .seconds(1) : .seconds(2)
   }
 

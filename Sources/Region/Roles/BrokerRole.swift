@@ -147,6 +147,7 @@ struct BrokerRole: Sendable {
     sources.metrics.append { LinkMetrics.samples(canaries: replication.canaryResults, cluster: replication.region) }
     sources.metrics.append { BacklogLimitMetrics.samples(replication.backlogLimits, cluster: replication.region) }
     sources.metrics.append { mesh.arrivals.samples }
+    sources.metrics.append { mesh.load.samples }
     sources.metrics.append { await VoteReports(broker: broker).samples() }
     sources.metrics.append { PolicyDriftMetrics.samples(mesh.policyDifferences(), cluster: replication.region) }
     sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }

@@ -57,7 +57,7 @@ extension BookieProcessConfiguration {
       "Number of bytes to read ahead after a requested entry."),
     .share(
       "readShareBesideAdds", \.bookie.readShareBesideAdds,
-      "Maximum fraction of disk time that reads of old entries may use while new entries are being written."),
+      "Fraction of readAheadBytes that a bookie reads at once while new entries are being written."),
     .milliseconds(
       "flushInterval", \.bookie.flushInterval,
       "Maximum time, in milliseconds, before cached entries are flushed to an entry log."),

@@ -58,7 +58,7 @@ public struct BookieProcessConfiguration: Sendable {
 
   /// The defaults, over them the file if there is one, and over that the variables.
   package static func load(_ path: String?, variables: SettingVariables) throws -> BookieProcessConfiguration {
-    guard path != nil || !variables.all.isEmpty else { return BookieProcessConfiguration() }
+    guard path != nil || !variables.all.isEmpty else { return fittedDefaults }
     var configuration: BookieProcessConfiguration = try BookieProcessConfiguration(
       ConfigurationFile(path, role: .bookie, variables: variables))
     configuration.file = path
@@ -66,8 +66,14 @@ public struct BookieProcessConfiguration: Sendable {
     return configuration
   }
 
+  private static var fittedDefaults: BookieProcessConfiguration {
+    var defaults: BookieProcessConfiguration = BookieProcessConfiguration()
+    MemoryPlan(megabytes: 0).apply(to: &defaults.bookie)
+    return defaults
+  }
+
   init(_ file: ConfigurationFile) throws {
-    self.init()
+    self = Self.fittedDefaults
     let tolerated: [String] = try file.apply(Self.settings, to: &self)
     fileWarnings = file.warnings + tolerated
     keysWithoutMeaning = file.keysWithoutMeaning

@@ -43,8 +43,8 @@ extension BookkeeperClientSettings {
         + "each event loop thread separately."),
     .integer(
       "backgroundMinBytesPerSecond", \.backgroundMinBytesPerSecond, SettingNumber.natural,
-      "Bytes per second that a broker's replication backlogs and offloads keep together when they slow down to protect "
-        + "publish latency; 0 means that they never slow down."),
+      "Bytes per second that a busy broker reads for backlogs and offloads without waiting for their fair share; 0 means "
+        + "that reads never wait."),
   ]
 
   static let placementSettings: [Setting<BookkeeperClientSettings>] = [

@@ -9,7 +9,7 @@ extension StandaloneConfiguration {
   package static func load(_ path: String?, role: ProcessRole, variables: SettingVariables) throws
     -> StandaloneConfiguration
   {
-    guard path != nil || !variables.all.isEmpty else { return StandaloneConfiguration() }
+    guard path != nil || !variables.all.isEmpty else { return StandaloneConfiguration().fittedDefaults(role) }
     var configuration: StandaloneConfiguration = try StandaloneConfiguration(
       ConfigurationFile(path, role: role, variables: variables), role)
     configuration.file = path
@@ -18,7 +18,10 @@ extension StandaloneConfiguration {
   }
 
   init(_ file: ConfigurationFile, _ role: ProcessRole) throws {
-    self.init()
+    var given: StandaloneConfiguration = StandaloneConfiguration()
+    try file.apply(Self.settings, to: &given)
+    if role == .standalone { try file.apply(Self.bookieSettings, to: &given) }
+    self = given.fittedDefaults(role)
     let tolerated: [String] = try file.apply(Self.settings, to: &self)
     fileWarnings = file.warnings + tolerated + tieredStorage.warnings(broker.offload)
     if role == .standalone { try file.apply(Self.bookieSettings, to: &self) }
@@ -30,6 +33,13 @@ extension StandaloneConfiguration {
     if file.emptyPorts.contains("brokerServicePortTls"), brokerServicePort == nil { brokerServicePortTls = nil }
     closedPorts = [("brokerServicePort", brokerServicePort), ("webServicePort", webServicePort)]
       .filter { $0.1 == nil }.map(\.0)
+  }
+
+  /// The defaults under this configuration's memory budget.
+  private func fittedDefaults(_ role: ProcessRole) -> StandaloneConfiguration {
+    var defaults: StandaloneConfiguration = StandaloneConfiguration()
+    MemoryPlan(megabytes: memoryBudgetMB).apply(to: &defaults, bookies: role == .standalone ? numberOfBookies : 0)
+    return defaults
   }
 
   /// All that is set, by the names of the configuration file, as texts: what the admin API tells.

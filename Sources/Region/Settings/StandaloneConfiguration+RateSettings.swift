@@ -23,6 +23,18 @@ extension StandaloneConfiguration {
       show: { "\($0.broker.maxMessagePublishBufferSize >> 20)" },
       read: { $0.broker.maxMessagePublishBufferSize = max(0, try SettingNumber.read($1, -1...1_048_576)) << 20 }),
     .integer(
+      "memoryBudgetMB", \.memoryBudgetMB, 0...1_048_576,
+      "MiB for all buffers and caches; 0 means half of the container's or machine's memory. A small budget lowers the "
+        + "defaults of their sizes. A setting for one of them overrides it."),
+    RegionSetting(
+      "managedLedgerMaxReadsInFlightSizeInMB",
+      "Maximum MiB of messages that were read for consumers and not yet sent; at the limit, reads wait. 0 means the default.",
+      show: { "\($0.broker.maxReadsInFlightSize >> 20)" },
+      read: {
+        let megabytes: Int = try SettingNumber.read($1, -1...1_048_576)
+        if megabytes > 0 { $0.broker.maxReadsInFlightSize = megabytes << 20 }
+      }),
+    .integer(
       "replicationMaxInFlightBytes", \.replication.maxInFlightBytes, 65_536...17_179_869_184,
       "Maximum number of bytes that a broker may have in flight (sent but not acknowledged) to one remote "
         + "region, across all topics. On a slow link, the broker keeps fewer bytes in flight."),

@@ -72,6 +72,8 @@ public struct StandaloneConfiguration: Sendable {
   public var numberOfBookies = 3
   /// How they store and repair; names, addresses and directories are the region's to say.
   public var storage = BookieProcessConfiguration()
+  /// The memory for buffers and caches, in MiB; 0 for half of the process's limit.
+  var memoryBudgetMB: Int = 0
 
   /// Address of a metadata store that several processes share, for `meridian broker`; nil: the embedded one.
   public var metadataStoreUrl: String?

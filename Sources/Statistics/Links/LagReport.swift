@@ -197,6 +197,9 @@ public struct NamespaceLag: Codable, Sendable, Equatable {
   /// True if the namespace's relay topology has no direct link to the remote region.
   public var isIndirect: Bool?
 
+  /// The namespace's lag target; absent without one.
+  public var targetSeconds: Double?
+
   /// The lag of a namespace.
   public init(
     namespace: String, to: String, behindSeconds: Double?, behindMessages: UInt64?, behindBytes: UInt64?,

@@ -9,7 +9,7 @@ package struct Deliveries: Sendable {
   /// Messages in all entries.
   private(set) var messages = 0
   /// The producers' bytes in all entries.
-  private(set) var bytes = 0
+  package private(set) var bytes = 0
   /// How many entries are chunks of larger messages.
   private(set) var chunks = 0
 

@@ -44,7 +44,8 @@ struct ReadAhead {
   }
 
   /// What to read, if anything, so that consumers with `demand` permits need not wait. Marks the read as begun.
-  mutating func request(demand: Int, lastVisible: Position) -> Request? {
+  mutating func request(demand: Int, lastVisible: Position, allowance: Int = .max) -> Request? {
+    let maxBytes: Int = min(maxBytes, allowance)
     guard demand > 0, !isReading, next <= lastVisible, bufferedBytes < maxBytes else { return nil }
     let wanted = min(batch, entries(forMessages: demand) - count)
     guard wanted > 0, count <= batch / 2 else { return nil }

@@ -66,9 +66,7 @@ final class CursorStore: @unchecked Sendable {
       return true
     }
     requireLedger()
-    if let writer, lastEntry + 1 < log.configuration.cursorMaxEntriesPerLedger,
-      NIODeadline.now() - openedAt < TimeAmount(log.configuration.cursorRolloverTime)
-    {
+    if let writer = currentWriter {
       do {
         lastEntry = try await append(bytes, to: writer)
         return true
@@ -82,6 +80,26 @@ final class CursorStore: @unchecked Sendable {
       }
     }
     return try await startLedger(snapshot, bytes)
+  }
+
+  /// Nil if the next save needs a new ledger.
+  private var currentWriter: SegmentWriter? {
+    guard writer != nil, lastEntry + 1 < log.configuration.cursorMaxEntriesPerLedger,
+      NIODeadline.now() - openedAt < TimeAmount(log.configuration.cursorRolloverTime)
+    else { return nil }
+    return writer
+  }
+
+  var canAppend: Bool { currentWriter != nil }
+
+  /// The usual save of a busy cursor, without a task. After a failure, ``save(_:)`` deals with its cause.
+  func append(_ snapshot: CursorSnapshot, completion: @escaping (Bool) -> Void) {
+    guard let writer, let bytes: [UInt8] = try? snapshot.serializedBytes() else { return completion(false) }
+    writer.append(EntryRun(head: ByteBuffer(), body: ByteBuffer(bytes: bytes))) { [self] result in
+      guard case .success(let entry) = result else { return completion(false) }
+      lastEntry = entry
+      completion(true)
+    }
   }
 
   /// Whether the next state may be saved in the metadata store alone, with nothing else to do.

@@ -324,19 +324,37 @@ public final class TopicCursor: @unchecked Sendable {
   private func saveSoon() {
     guard isDurable, !isSaveScheduled, !isStopped, state.generation != savedGeneration else { return }
     isSaveScheduled = true
-    log.eventLoop.scheduleTask(in: TimeAmount(log.configuration.markDeleteInterval)) { [weak self] in
-      guard let self else { return }
-      self.isSaveScheduled = false
-      guard !self.isStopped else { return }
-      Task(on: self.log.eventLoop) {
-        do {
-          try await self.saveIfDurable()
-        } catch {
-          self.log.logger.warning(
-            "failed to save cursor; retrying",
-            metadata: ["topic": "\(self.log.name)", "cursor": "\(self.name)", "error": "\(error)"])
-          self.saveSoon()
-        }
+    log.eventLoop.scheduleTask(deadline: .shared(within: TimeAmount(log.configuration.markDeleteInterval))) {
+      [weak self] () -> Void in
+      self?.saveOnTime()
+    }
+  }
+
+  private func saveOnTime() {
+    isSaveScheduled = false
+    guard !isStopped, state.generation != savedGeneration else { return }
+    guard let store, let rounds, !rounds.isRunning, store.canAppend else { return saveInTask() }
+    let (generation, mark): (UInt64, Position) = (state.generation, state.released)
+    rounds.suspend()
+    store.append(snapshot()) { [self] isSaved in
+      if isSaved {
+        savedGeneration = generation
+        noteSaved(mark)
+      } else {
+        savedMarkDelete = min(savedMarkDelete, mark)
+        if !isStopped { saveInTask() }
+      }
+      rounds.resume()
+    }
+  }
+
+  private func saveInTask() {
+    Task(on: log.eventLoop) { [self] in
+      do { try await saveIfDurable() } catch {
+        log.logger.warning(
+          "failed to save cursor; retrying",
+          metadata: ["topic": "\(log.name)", "cursor": "\(name)", "error": "\(error)"])
+        saveSoon()
       }
     }
   }

@@ -95,13 +95,29 @@ final class ColdReads {
         answer.call(await copy.read(from: start.entryID, maxEntries: count, maxBytes: maxBytes, in: log.archives))
       }
     }
+    guard let storage = log.storage else { return readBookies(start, through: through, maxBytes: maxBytes, answer) }
+    let bytes: Int = log.expectedBytes(from: start, maxEntries: Int(through - start.entryID + 1), maxBytes: maxBytes)
+    storage.read(.read, bytes: bytes, on: log.eventLoop) { [log] ticket, allowed in
+      log.reader.coldReads.readBookies(start, through: through, maxBytes: min(maxBytes, allowed)) {
+        storage.finish(ticket)
+        answer($0)
+      }
+    }
+  }
+
+  private func readBookies(
+    _ start: Position, through: Int64, maxBytes: Int, _ answer: @escaping (Result<LedgerEntries, LedgerError>) -> Void
+  ) {
     if let writer = log.roller.liveWriter(start.ledgerID) {
       return writer.read(from: start.entryID, through: through, maxBytes: maxBytes, completion: answer)
     }
     withReader(start.ledgerID) { result in
       switch result {
       case .success(let reader):
-        reader.read(from: start.entryID, through: through, maxBytes: maxBytes, completion: answer)
+        // The read keeps the handle open, because another reader's failure may drop it meanwhile.
+        reader.read(from: start.entryID, through: through, maxBytes: maxBytes) { result in
+          withExtendedLifetime(reader) { answer(result) }
+        }
       case .failure(let error): answer(.failure(error))
       }
     }
@@ -202,23 +218,20 @@ final class ColdReads {
 
   private func closeIdleHandles() {
     while handles.count > Self.maximumHandles {
-      var oldest: (id: Int64, reader: SegmentReader, lastUsed: NIODeadline)?
+      var oldest: (id: Int64, lastUsed: NIODeadline)?
       for (id, handle) in handles {
-        guard case .open(let reader, let lastUsed) = handle, lastUsed < oldest?.lastUsed ?? .distantFuture else {
+        guard case .open(_, let lastUsed) = handle, lastUsed < oldest?.lastUsed ?? .distantFuture else {
           continue
         }
-        oldest = (id, reader, lastUsed)
+        oldest = (id, lastUsed)
       }
       guard let oldest else { return }
       handles[oldest.id] = nil
-      oldest.reader.close()
     }
   }
 
   private func forgetHandle(_ id: Int64) {
-    guard case .open(let reader, _)? = handles[id] else { return }
-    handles[id] = nil
-    reader.close()
+    if case .open? = handles[id] { handles[id] = nil }
   }
 
   /// Forgets ledgers that are no longer part of the log.

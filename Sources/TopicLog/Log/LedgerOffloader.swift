@@ -132,16 +132,16 @@ final class LedgerOffloader: @unchecked Sendable {
         topic: log.name,
         reason: "ledger \(ledger.ledgerID) has \(reader.lastEntry + 1) entries instead of \(ledger.entries)")
     }
-    let share: BackgroundShare? = log.backgroundPacer.map {
-      BackgroundShare(of: $0, on: loop, appended: log.chain.totalSize)
-    }
     try await archive.upload(ledger) { [log] first in
       try await loop.run {
-        let allowed: Int = try await share?.nextAllowance(appended: log.chain.totalSize) ?? .max
-        let entries: LedgerEntries = try await reader.read(
-          from: first, through: reader.lastEntry, maxBytes: min(allowed, Self.sourceBytes))
-        share?.used(entries.byteCount)
-        return entries
+        guard let storage = log.storage else {
+          return try await reader.read(from: first, through: reader.lastEntry, maxBytes: Self.sourceBytes)
+        }
+        let (ticket, allowed): (StorageQueue.Ticket, Int) = await withCheckedContinuation { turn in
+          storage.read(.offload, bytes: Self.sourceBytes, on: loop) { turn.resume(returning: ($0, $1)) }
+        }
+        defer { storage.finish(ticket) }
+        return try await reader.read(from: first, through: reader.lastEntry, maxBytes: min(allowed, Self.sourceBytes))
       }
     }
   }

@@ -78,7 +78,7 @@ final class LogReader: @unchecked Sendable {
     guard !isEvictionScheduled else { return }
     isEvictionScheduled = true
     let interval = max(TimeAmount.milliseconds(20), TimeAmount(log.configuration.cacheEvictionTime / 4))
-    log.eventLoop.scheduleTask(in: interval) { [weak log] in log?.reader.evict() }
+    log.eventLoop.scheduleTask(deadline: .shared(within: interval)) { [weak log] in log?.reader.evict() }
   }
 
   private func evict() {

@@ -1,8 +1,12 @@
 import EventLoops
 
 extension TopicLog {
-  /// Paces the background work on the bookies that hold this log; nil if it is not paced.
-  package var backgroundPacer: BackgroundPacer? { provider.backgroundPacer }
+  /// An estimate of what a read returns, from the mean size of its ledger's entries. A read returns at least one entry.
+  package func expectedBytes(from position: Position, maxEntries: Int, maxBytes: Int) -> Int {
+    guard let start = chain.first(atOrAfter: position), let segment = chain.segment(start.ledgerID) else { return 0 }
+    let mean: Int = Int(segment.size / max(1, segment.entries)) + 1
+    return max(mean, min(maxBytes, mean * min(maxEntries, Int(segment.entries - start.entryID))))
+  }
 
   /// Reads entries from `from` (inclusive) on, over ledger borders and gaps: at least one if any exists there, at most
   /// `maxEntries`, and no more than fit `maxBytes` beyond the first. `[]` when at the end.

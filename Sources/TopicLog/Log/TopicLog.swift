@@ -40,6 +40,9 @@ public final class TopicLog: @unchecked Sendable {
   /// Called once, on the loop, when the log ends other than by `close`, `terminate` or `delete`: open it again elsewhere.
   public var onFailure: ((TopicLogError) -> Void)?
 
+  /// Where its reads and its topic's appends wait for their turn. Nil for the broker's own logs, which never wait.
+  package var storage: StorageQueue.Share?
+
   let provider: any LedgerProvider
   let metadata: any MetadataStore
   let cacheBudget: EntryCacheBudget

@@ -15,7 +15,6 @@ protocol LedgerProvider: Sendable {
   func open(_ id: Int64, on loop: any EventLoop) async throws -> SegmentReader
   /// Succeeds if the ledger does not exist.
   func delete(_ id: Int64) async throws
-  var backgroundPacer: BackgroundPacer? { get }
 
   /// Offers `jointly` the write that creates the ledger.
   func create(
@@ -28,7 +27,6 @@ protocol LedgerProvider: Sendable {
 }
 
 extension LedgerProvider {
-  var backgroundPacer: BackgroundPacer? { nil }
 
   func create(
     _ options: LedgerOptions, on loop: any EventLoop, jointly: @escaping LedgerChange.Committer
@@ -99,8 +97,6 @@ class SegmentReader: @unchecked Sendable {
 /// The region's bookies.
 struct BookieLedgerProvider: LedgerProvider {
   let client: LedgerClient
-
-  var backgroundPacer: BackgroundPacer? { client.backgroundPacer }
 
   func create(_ options: LedgerOptions, on loop: any EventLoop) async throws -> SegmentWriter {
     Writer(try await client.createLedger(options, on: loop))

@@ -1,12 +1,13 @@
 import EventLoops
+import PulsarWire
 import Queues
 import Subscriptions
 
-/// The entries of one producer that wait for their topic's publish rate, in order.
+/// The entries of one producer that wait for a limit of their topic or for the bookies, in order.
 struct PublishQueue {
   enum Admission: Equatable {
     case queued
-    /// Queued beyond the allowance: the connection must not be read until the queue is empty.
+    /// Queued beyond the allowance: the connection must not be read until the queue is shorter.
     case queuedInExcess
     /// Neither stored nor answered. The producer sends it again after it reconnects.
     case discarded
@@ -15,8 +16,7 @@ struct PublishQueue {
   /// Bounds the work of one turn of the loop.
   private static let maximumEntriesPerTurn: Int = 1024
 
-  private let mayDiscard: Bool
-  private var runs: Deque<PublishRun> = []
+  private var runs: Deque<(run: PublishRun, since: NIODeadline)> = []
   /// How many entries of the first run have left.
   private var taken: Int = 0
   /// The memory that the queue holds, in bytes.
@@ -24,30 +24,36 @@ struct PublishQueue {
   /// Once an entry is discarded, all later ones are too, so that none is stored out of order.
   private(set) var hasDiscarded: Bool = false
 
-  /// - Parameter mayDiscard: false for a producer that would lose exclusive access if it reconnected.
-  init(mayDiscard: Bool) { self.mayDiscard = mayDiscard }
-
   var isEmpty: Bool { runs.isEmpty }
+  var waitingSince: NIODeadline? { runs.first?.since }
+
+  func hasEntries(of id: TransactionID) -> Bool { runs.contains { $0.run.isPart(of: id) } }
 
   /// An empty queue takes any run, so that every producer makes progress.
-  mutating func add(_ run: PublishRun, allowance: Int) -> Admission {
+  mutating func add(_ run: PublishRun, allowance: Int, mayDiscard: Bool, now: NIODeadline) -> Admission {
     let isFull: Bool = footprint >= allowance
     if isFull, mayDiscard, !isEmpty { hasDiscarded = true }
     guard !hasDiscarded else { return .discarded }
-    let copy: PublishRun = run.detached()
-    runs.append(copy)
+    let copy: PublishRun = run.fillsBuffer ? run : run.detached()
+    runs.append((copy, now))
     footprint += copy.footprint
     return isFull ? .queuedInExcess : .queued
   }
 
   /// Removes the next entries that `limit` allows now, and charges them to it.
-  mutating func next(within limit: inout RateLimit, now: NIODeadline) -> PublishRun? {
-    guard let run = runs.first, limit.wait(now: now) == .zero else { return nil }
+  mutating func next(within limit: inout RateLimit, bytes most: Int, now: NIODeadline) -> PublishRun? {
+    guard let run = runs.first?.run, limit.wait(now: now) == .zero else { return nil }
     let start: Int = taken
-    repeat {
-      limit.take(messages: run.sends[taken].messages, bytes: run.sends[taken].body.count, now: now)
-      taken += 1
-    } while taken < min(run.count, start + Self.maximumEntriesPerTurn) && !limit.isOverdrawn
+    if limit.isUnlimited, run.byteCount <= most {
+      taken = run.count
+    } else {
+      var bytes: Int = 0
+      repeat {
+        limit.take(messages: run.sends[taken].messages, bytes: run.sends[taken].body.count, now: now)
+        bytes += run.sends[taken].body.count
+        taken += 1
+      } while taken < min(run.count, start + Self.maximumEntriesPerTurn) && !limit.isOverdrawn && bytes < most
+    }
     let part: PublishRun = run.part(start..<taken)
     if taken == run.count {
       runs.removeFirst()
@@ -60,12 +66,16 @@ struct PublishQueue {
 
 /// The memory of all publish queues of a broker. Any thread may use it.
 package final class PublishQueueBudget: Sendable {
+  private let limit: Int
   private let free: ManagedAtomic<Int>
 
   /// The queues get half as much as the publish buffer, in addition to it.
   package init(publishBufferSize: Int) {
-    free = ManagedAtomic(publishBufferSize > 0 ? publishBufferSize / 2 : 128 << 20)
+    limit = publishBufferSize > 0 ? publishBufferSize / 2 : 128 << 20
+    free = ManagedAtomic(limit)
   }
+
+  package var bytes: Int { limit - free.load(ordering: .relaxed) }
 
   /// How large one queue may be now. It shrinks as the budget fills, which leaves room for the next producer.
   var allowance: Int { free.load(ordering: .relaxed) / 4 }

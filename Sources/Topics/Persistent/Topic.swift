@@ -221,7 +221,7 @@ public final class Topic: @unchecked Sendable {
   }
 
   private func enforcePolicies() {
-    producers.apply(policies.common.publishRate)
+    producers.apply(policies.common.publishRate, LagPacing.Objective.all(in: policies))
     subscriptions.applyLimits()
     if let home = sharedPolicies.value.common.home {
       if fence == nil { fence = TopicFence() }

@@ -35,6 +35,7 @@ package struct TopicLoader: Sendable {
     get { services.transactionReporter.withLockedValue { $0 } }
     nonmutating set { services.transactionReporter.withLockedValue { $0 = newValue } }
   }
+  package let storage: StorageQueue
   private let services: TopicServices
   package let logger: Logger
 
@@ -42,6 +43,11 @@ package struct TopicLoader: Sendable {
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
     schemas: SchemaRegistry, archives: (any LedgerArchives)? = nil, logger: Logger
   ) {
+    storage = StorageQueue(
+      maximumWindow: configuration.maxMessagePublishBufferSize > 0
+        ? configuration.maxMessagePublishBufferSize / 4 : 64 << 20,
+      guaranteedReadRate: ledgers.configuration.minimumBackgroundBytesPerSecond,
+      readMemory: MemoryBudget(limit: configuration.maxReadsInFlightSize))
     services = TopicServices(configuration: configuration, metadata: metadata, schemas: schemas, logger: logger)
     self.ledgers = ledgers
     self.archives = archives
@@ -161,6 +167,7 @@ package struct TopicLoader: Sendable {
         cursor.properties[.adoptedAtMs] = adoption.atMs
       }
       log.withdraw(WithdrawnMessages(properties: cursor.properties, trimmedThrough: log.trimmedThrough))
+      log.storage = storage.share(of: name.namespace.description)
       let topic = Topic(
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position), isSaved: position <= cursor.markDelete,

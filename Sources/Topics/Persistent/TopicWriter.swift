@@ -48,15 +48,19 @@ struct TopicWriter: Sendable {
   // MARK: Judging
 
   /// Takes messages of a producer: judges each, hands those that pass to the log as one run, and answers in their order.
-  func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
+  func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64, ticket: StorageQueue.Ticket?) {
     topic.eventLoop.assertInEventLoop()
     let (kind, name, isOfClient) = (producer.kind, producer.name, producer.kind == .client)
     if isOfClient, let quorum = topic.quorum {
       quorum.watch(producer)
       if quorum.refusal != nil { topic.producers.disconnect(producer) }
     }
-    if case .stream(let origin, _) = kind { return publish(run, of: origin, from: producer, nowMs: nowMs) }
-    if producer.needsRelabelling { return producer.relabel(run) { publish(producer, $0, nowMs: nowMs) } }
+    if case .stream(let origin, _) = kind {
+      return publish(run, of: origin, from: producer, nowMs: nowMs, ticket: ticket)
+    }
+    if producer.needsRelabelling {
+      return producer.relabel(run) { publish(producer, $0, nowMs: nowMs, ticket: ticket) }
+    }
     var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
     var accepted: [PendingPublish] = []
     accepted.reserveCapacity(run.count)
@@ -121,7 +125,7 @@ struct TopicWriter: Sendable {
         producer.answer(pending.receiptOfDuplicate, bytes: pending.bytes)
       }
     }
-    if !accepted.isEmpty { append(entries, accepted, marks, transactional, of: producer, in: run, nowMs: nowMs) }
+    append(entries, accepted, marks, transactional, of: producer, in: run, nowMs: nowMs, ticket: ticket)
   }
 
   @inline(__always)
@@ -137,7 +141,9 @@ struct TopicWriter: Sendable {
 
   /// Takes the entries of another Meridian region's stream. Only the first new entry of a frame is judged against the
   /// watermark: by the frame's format, each later one continues the chain of the entry before it.
-  private func publish(_ run: PublishRun, of origin: OriginKey, from producer: TopicProducer, nowMs: Int64) {
+  private func publish(
+    _ run: PublishRun, of origin: OriginKey, from producer: TopicProducer, nowMs: Int64, ticket: StorageQueue.Ticket?
+  ) {
     if topic.inbound.takesTurns { topic.inbound.takeTurn(producer, of: origin) }
     var entries: EntryRun = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * 96)
     var accepted: [PendingPublish] = []
@@ -200,7 +206,7 @@ struct TopicWriter: Sendable {
       case .repeated: preconditionFailure("only entries of Pulsar clusters get this verdict")
       }
     }
-    if !accepted.isEmpty { append(entries, accepted, [mark], transactional, of: producer, in: run, nowMs: nowMs) }
+    append(entries, accepted, [mark], transactional, of: producer, in: run, nowMs: nowMs, ticket: ticket)
   }
 
   private func add(
@@ -312,19 +318,28 @@ struct TopicWriter: Sendable {
   /// - Parameter marks: one for each entry, or none at all. The entries of a stream share one, which names their origin.
   private func append(
     _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark],
-    _ transactional: TransactionalSends.Entries, of producer: TopicProducer, in run: PublishRun, nowMs: Int64
+    _ transactional: TransactionalSends.Entries, of producer: TopicProducer, in run: PublishRun, nowMs: Int64,
+    ticket: StorageQueue.Ticket?
   ) {
+    guard !accepted.isEmpty else {
+      if let ticket { topic.log.storage?.finish(ticket, wasServed: false) }
+      return
+    }
     let sum = PublishCounters(accepted[...])
     topic.writerState.traffic.accepted(sum, nowMs: nowMs)
     let start = NIODeadline.now()
     let hasCompactedBatches: Bool = producer.kind.isReplicator && run.sends.contains { $0.mayBeCompacted }
     topic.log.append(entries, hasCompactedBatches: hasCompactedBatches) { indices, result in
+      if let ticket, indices.upperBound == accepted.count {
+        let isStored: Bool = if case .success = result { true } else { false }
+        topic.log.storage?.finish(ticket, wasServed: isStored)
+      }
       switch result {
       case .success(var position):
         let now = NIODeadline.now()
         topic.log.activity.stored(indices, after: now - start, now: now) { accepted[$0].bytes }
         topic.services.recordLatency(now - start, entries: indices.count)
-        if producer.kind == .client { topic.log.backgroundPacer?.published(Int(sum.bytes), from: start, to: now) }
+
         var rest = accepted[indices]
         // The entries are readable from now on, so the buffer comes before everything that could start a read.
         let hasTransactions: Bool = topic.transactionDesk != nil
@@ -403,8 +418,7 @@ struct TopicWriter: Sendable {
       topic.writerState.progress.judge.persist(PublishJudge.Mark(origin: origin))
       let watermark = PublishReply.Outcome.watermark(
         sequenceID: last.sequenceID, topic.writerState.progress.judge.origins.stamp(key))
-      producer.streamAdvanced(
-        to: watermark, count: part.count, bytes: Int(sum.bytes), storedAtMs: step.storedAtMs, pacer: topic.backlogPacer)
+      producer.appendCompleted(watermark, count: part.count, bytes: Int(sum.bytes))
       // A stream that took over from this one waits for what this one had in flight.
       if !producer.isRelay, let sender = topic.inbound.stream(of: key), sender !== producer, !sender.isClosed {
         sender.announce(watermark)

@@ -59,9 +59,10 @@ public struct BrokerConfiguration: Sendable {
   /// Receipts that a topic holds for its replication quorum before it closes and refuses producers.
   public var maxHeldReceiptsPerTopic: Int = 100_000
   /// Bytes of publishes of all connections that may be in flight before those that publish are no longer read, 0 for no
-  /// limit (`maxMessagePublishBufferSizeInMB`). Connections share half of it. Whoever publishes waits behind all that is in
-  /// flight.
+  /// limit (`maxMessagePublishBufferSizeInMB`). Half as much again may wait in the topics' publish queues.
   public var maxMessagePublishBufferSize: Int = 256 * 1024 * 1024
+  /// Bytes of entries that were read for consumers and have not reached their sockets (`managedLedgerMaxReadsInFlightSizeInMB`).
+  public var maxReadsInFlightSize: Int = 512 << 20
   /// Requests of one connection other than publishes that may be worked on before its socket is no longer read.
   public var maxPendingRequestsPerConnection: Int = 1000
   /// Connections that the broker takes, 0 for no limit (`brokerMaxConnections`).

@@ -12,7 +12,7 @@ import TopicLog
 struct ProducerRegistry: Sendable {
   struct State {
     fileprivate var attached: [ProducerAdmission.ID: TopicProducer] = [:]
-    /// Created when the topic gets a publish rate.
+    /// Created when the topic gets a limit, or a producer first has to wait.
     fileprivate var throttle: PublishThrottle?
   }
 
@@ -32,9 +32,14 @@ struct ProducerRegistry: Sendable {
 
   func contains(_ producer: TopicProducer) -> Bool { state.attached[producer.id] === producer }
 
-  func apply(_ rate: PublishRate) {
-    if throttle == nil, rate.isLimit { state.throttle = PublishThrottle(eventLoop: topic.eventLoop) }
-    throttle?.apply(rate)
+  func apply(_ rate: PublishRate, _ objectives: [LagPacing.Objective]) {
+    if throttle != nil || rate.isLimit || !objectives.isEmpty { makeThrottle().apply(rate, objectives) }
+  }
+
+  func makeThrottle() -> PublishThrottle {
+    let made: PublishThrottle = throttle ?? PublishThrottle(eventLoop: topic.eventLoop)
+    state.throttle = made
+    return made
   }
 
   func sampleRates(nowMs: Int64) {

@@ -13,6 +13,12 @@ package struct PublishRun: Sendable {
     case tooLarge(Int)
   }
 
+  package enum Neighbors: Sendable {
+    case nobody, producersOfItsNamespace
+    /// Consumers, or the producers of other namespaces.
+    case others
+  }
+
   /// One SEND. Numbers only: what needs a reference is with the run.
   struct Send: Sendable {
     let sequenceID: UInt64
@@ -62,6 +68,8 @@ package struct PublishRun: Sendable {
   package private(set) var byteCount = 0
   /// Messages in all entries.
   package private(set) var messages = 0
+  /// What a pause of its connection would delay too.
+  package var neighbors: Neighbors = .nobody
 
   package init(producerID: UInt64, bytes: ByteBuffer) {
     self.producerID = producerID
@@ -225,8 +233,13 @@ package struct PublishRun: Sendable {
     return copy
   }
 
-  /// The approximate memory of a detached run, in bytes.
-  var footprint: Int { byteCount + count * MemoryLayout<Send>.stride + 256 }
+  /// Whether it uses so much of its buffer that a copy would save little.
+  var fillsBuffer: Bool { byteCount >= bytes.storageCapacity / 3 }
+
+  func isPart(of id: TransactionID) -> Bool { transactions.contains(id) }
+
+  /// The approximate memory that it holds, in bytes.
+  var footprint: Int { max(byteCount, bytes.storageCapacity) + count * MemoryLayout<Send>.stride + 256 }
 
   func fault(of send: Send) -> Fault? { send.fault.map { faults[Int($0)] } }
 

@@ -1,10 +1,10 @@
-import Schemas
 import Access
 import Bytes
 import Catalog
 import EventLoops
 import PulsarWire
 import Queues
+import Schemas
 import TopicLog
 
 /// What a session asks for when a client creates a producer.
@@ -131,6 +131,7 @@ package final class TopicProducer: @unchecked Sendable {
   let connectedSinceMs: Int64
   /// Whether it is a stream that carries another origin's entries.
   let isRelay: Bool
+  let work: StorageQueue.Work
   /// The watermark that a stream was opened at.
   var resume: OriginPosition = .none
   /// Whether attaching it has recorded a gap, which must be durable before its first entry.
@@ -156,7 +157,7 @@ package final class TopicProducer: @unchecked Sendable {
   var held: HeldAnswers?
 
   @Rare private var rejectedChunks: (sequenceID: UInt64, error: BrokerError)?
-  private var pacedReceipts: PacedReceipts?
+
   private var pushed: UInt64 = 0
   private var completed: UInt64 = 0
   private var deferred: Deque<(after: UInt64, reply: PublishReply)> = []
@@ -182,6 +183,7 @@ package final class TopicProducer: @unchecked Sendable {
     self.id = id
     self.spec = spec
     self.kind = kind
+    work = kind == .client ? .publish : .replication
     self.port = port
     self.connectedSinceMs = nowMs
     self.isRelay = spec.relayedOrigin != nil
@@ -217,20 +219,6 @@ package final class TopicProducer: @unchecked Sendable {
     }
   }
 
-  /// The same for stored entries of a stream. The receipts of a backlog may wait for `pacer`.
-  func streamAdvanced(
-    to watermark: PublishReply.Outcome, count: Int, bytes: Int, storedAtMs: Int64, pacer: BackgroundPacer?
-  ) {
-    let now: NIODeadline = .now()
-    guard let pacer, pacer.isLimiting(now: now), !isClosed, deferred.isEmpty,
-      pacedReceipts != nil || bytes > pacer.negligibleBytes / 4
-    else { return appendCompleted(watermark, count: count, bytes: bytes) }
-    completed += UInt64(count)
-    settle(entries: count, bytes: bytes)
-    if pacedReceipts == nil { pacedReceipts = PacedReceipts(to: port, pacer: pacer) }
-    pacedReceipts?.send(reply(watermark, settled: 0, bytes: 0), for: bytes, storedAtMs: storedAtMs, now: now)
-  }
-
   /// Answers a message that does not go to the log, behind those in flight.
   package func answer(_ outcome: PublishReply.Outcome, bytes: Int, settled: Int = 1) {
     let reply = reply(outcome, settled: settled, bytes: bytes)
@@ -252,7 +240,7 @@ package final class TopicProducer: @unchecked Sendable {
   /// From now on nothing of it is stored. A mute one does not report what is still in flight either: its client may
   /// create a producer under the same id, which must not be taken for this one.
   func markClosed(mute: Bool) {
-    pacedReceipts.take()?.flush()
+
     isClosed = true
     isMute = isMute || mute
   }
@@ -279,7 +267,7 @@ package final class TopicProducer: @unchecked Sendable {
   func sendHeld(_ outcome: PublishReply.Outcome) { port.send(reply(outcome, settled: 0, bytes: 0)) }
 
   private func emit(_ reply: PublishReply) {
-    pacedReceipts?.flush()
+
     guard let held, held.intercepts(reply.outcome, of: self) else { return port.send(reply) }
     port.send(self.reply(.silent, settled: reply.settled, bytes: reply.settledBytes))
   }

@@ -60,6 +60,7 @@ package struct TopicTransactions: Sendable {
   package func perform(_ order: ParticipantOrder, completion: @escaping (ParticipantReply) -> Void) {
     topic.eventLoop.assertInEventLoop()
     topic.usage.noteUse()
+    if case .mark = order { topic.producers.throttle?.storeEntries(of: order.id) }
     desk.orders.add(.order(order, completion), to: topic)
   }
 

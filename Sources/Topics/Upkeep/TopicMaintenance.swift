@@ -185,6 +185,11 @@ package struct TopicMaintenance: Sendable {
     try await topic.log.truncate()
   }
 
+  package func trim() async throws {
+    try await topic.snapshots.save()
+    try await topic.log.trim()
+  }
+
   private func expire(nowMs: Int64) {
     expire(before: nowMs - Int64(min(topic.policies.messageTTLSeconds, Int(Int32.max))) * 1000)
   }

@@ -56,6 +56,28 @@ import Testing
     }
   }
 
+  @Test func sendsAndReadsThatWaitForTheirTurnKeepTheirOrder() async throws {
+    try await TestRegion.with {
+      ($0.maxMessagePublishBufferSize, $0.maxReadsInFlightSize, $0.managedLedgerCacheSize) = (40_000, 1000, 0)
+    } _: { region in
+      let (client, reader) = (try await region.connect(), try await region.connect())
+      try await client.producer(slow)
+      try await reader.subscribe(slow, "s")
+      try await send(0..<60, size: 10_000, on: client)
+      for number: UInt64 in 0..<60 { #expect(try await client.receipt().sequenceID == number) }
+      #expect(
+        try await region.broker.topics.existingTopic(TopicName(slow)).onLoop { $0.producers.throttle?.times } == 0)
+      try await reader.flow(1, 100)
+      for number in 0..<60 { #expect(try await reader.text().hasPrefix("\(number) ")) }
+      let storage = region.broker.storage
+      await eventually {
+        region.broker.unstoredBytes == 0 && storage.openCost == 0 && storage.readMemory.bytesInUse == 0
+      }
+      try await client.close()
+      try await reader.close()
+    }
+  }
+
   @Test func producersOfOneTopicTakeTurns() async throws {
     try await TestRegion.with { region in
       try await limit(slow, to: 10, in: region)

@@ -155,9 +155,8 @@ private struct SessionFixture {
       #expect(client.answers() == 1)
       #expect(!client.reads())
       #expect(region.broker.limits.publishBuffer.bytes == 1010)
-      region.broker.limits.publishBuffer.change(by: -400)
-      #expect(!client.reads(), "half of it must be free")
-      region.broker.limits.publishBuffer.change(by: -200)
+      region.broker.limits.publishBuffer.change(by: -600)
+      client.session.receive([])
       #expect(client.reads())
       // What is settled after the connection has ended counts no less.
       let pending = client.session.pending
@@ -176,7 +175,7 @@ private struct SessionFixture {
     let settle = { (client: PendingPublishes, bytes: Int) in
       client.settle([PublishReply(producerID: 1, life: 1, outcome: .silent, settled: 1, settledBytes: bytes)])
     }
-    clients[0].add(bytes: 299)
+    clients[0].add(bytes: 249)
     clients[0].report()
     #expect(!isShut(clients[0]), "alone it has its own limit")
     for client in clients[1...] {
@@ -185,12 +184,12 @@ private struct SessionFixture {
       #expect(!isShut(client), "who comes later finds room")
     }
     #expect(isShut(clients[0]) && !buffer.isFull)
-    settle(clients[0], 200)
+    settle(clients[0], 100)
     #expect(!isShut(clients[0]) && !clients[0].isHalfFree(count: 1_000, bytes: 300))
     settle(clients[0], 50)
     #expect(clients[0].isHalfFree(count: 1_000, bytes: 300))
     for client in clients[1...] { settle(client, 99) }
-    #expect(buffer.share == 400)
+    #expect(buffer.allowance == 350)
   }
 
   @Test func whatIsSaidOfAnEarlierProducerDoesNotConcernALaterOneOfItsID() async throws {

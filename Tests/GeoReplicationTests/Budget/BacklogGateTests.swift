@@ -11,7 +11,7 @@ import Testing
     loop.execute {
       let gate = BacklogGate(on: loop)
       func read(_ name: String) {
-        guard gate.admit(256 << 10) else { return gate.wait { read(name) } }
+        guard gate.admit(512 << 10) else { return gate.wait { read(name) } }
         events.withLockedValue { $0.append(name) }
         loop.execute { events.withLockedValue { $0.append("other work") } }
       }

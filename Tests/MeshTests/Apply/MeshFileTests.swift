@@ -75,6 +75,7 @@ import Testing
     ("    policies: { messageTTL: soon }", "line 10: messageTTL: invalid duration `soon`; use"),
     ("    policies: { maxProducersPerTopic: 1.5 }", "`1.5` is not a whole number"),
     ("    policies: { replicationWeight: 0 }", "expected 1 to 100"),
+    ("    policies: { lagTarget: 50ms }", "lag target of 50 ms"),
     ("    policies: { publishRate: { publishThrottlingRateInMsgs: 5 } }", "did you mean `publishThrottlingRateInMsg`?"),
     ("    policies: { offloadPolicies: { s3ManagedLedgerOffloadCredentialSecret: x } }", "is a credential"),
     ("    deduplication: on\n    policies: { deduplication: off }", "line 11: `deduplication` is also set"),

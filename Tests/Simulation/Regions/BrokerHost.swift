@@ -204,6 +204,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       broker.managedLedgerCursorMaxEntriesPerLedger = region.shape.entriesPerLedger
       broker.managedLedgerMinLedgerRolloverTime = .zero
       if !region.shape.isTailCached { broker.managedLedgerCacheSize = 0 }
+      if region.shape.isCrowded { (broker.maxMessagePublishBufferSize, broker.maxReadsInFlightSize) = (4096, 64) }
       region.shape.story?.configure(&broker)
       if region.shape.story?.election?.sickness != nil, !region.isWitness {
         broker.publicAddress = BrokerAddress(
@@ -222,7 +223,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     ledgers.maximumReconnectDelay = .seconds(1)
     ledgers.ensembleChangeRetryDelay = .seconds(1)
     ledgers.lostBookieGracePeriod = .seconds(1)
-    if region.shape.pacesBacklogs { ledgers.minimumBackgroundBytesPerSecond = 4096 }
+    if region.shape.isCrowded { ledgers.minimumBackgroundBytesPerSecond = 4096 }
     return ledgers
   }
 }

@@ -103,6 +103,13 @@ groups:
         annotations:
           action: "Add a bookie, or shorten retention and backlogs."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#bookiediskfills'
+      - alert: BookieDiskFullSoon
+        expr: min by (cluster, bookie, tenant) (meridian_disk_full_seconds) < 6 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          action: "Add disk space, or limit the tenant in this alert's labels, which writes the most."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#bookiediskfullsoon'
       - alert: CertificateEnds
         expr: meridian_certificate_expiry_timestamp_seconds - time() < 21 * 86400
         for: 5m

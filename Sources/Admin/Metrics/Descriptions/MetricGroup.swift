@@ -38,6 +38,7 @@ package struct MetricGroup: Encodable, Sendable {
   /// All groups, in the order of the manual.
   package static let all: [MetricGroup] = [
     links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, failoverEpochs, policyDrift,
+    load, bottlenecks, fillingDisks,
     failover, autoFailover, topics,
     topicStorage,
     subscriptions,

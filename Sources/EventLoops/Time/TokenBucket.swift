@@ -1,10 +1,8 @@
-import EventLoops
-
 /// A rate with a memory: what was not used for a moment can be used later, up to a limit, and what was used in excess is
 /// paid for by waiting. So the average holds whatever the size of what is taken at once.
 package struct TokenBucket: Hashable, Sendable {
   /// Tokens that come in a second.
-  private(set) var perSecond: Double
+  package private(set) var perSecond: Double
   /// Tokens that can be saved.
   package private(set) var capacity: Double
   package private(set) var tokens: Double
@@ -30,8 +28,14 @@ package struct TokenBucket: Hashable, Sendable {
     updated = now
   }
 
+  /// Continues at another rate, which may be 0.
+  package mutating func change(perSecond: Double, capacity: Double, now: NIODeadline) {
+    refill(now: now)
+    (self.perSecond, self.capacity, tokens) = (perSecond, capacity, min(tokens, capacity))
+  }
+
   /// Takes over what another bucket had saved or owed.
-  mutating func inherit(_ other: TokenBucket?) {
+  package mutating func inherit(_ other: TokenBucket?) {
     guard let other else { return }
     tokens = min(capacity, other.tokens)
     updated = other.updated

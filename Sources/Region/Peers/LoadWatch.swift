@@ -1,0 +1,120 @@
+import Admin
+import Broker
+import EventLoops
+import Ledgers
+import Statistics
+import Telemetry
+import TopicLog
+
+/// Finds this broker's bottleneck and the disks that fill up, for health and metrics. Thread-safe.
+final class LoadWatch: Sendable {
+  private struct Sample {
+    let seconds: Double
+    let usage: StorageQueue.Usage
+    let lacksMemory: Bool
+  }
+
+  private struct State {
+    var samples: [Sample] = []
+    var sampledAt: NIODeadline = .now()
+    var forecasts: [String: DiskForecast] = [:]
+    var writers: [String: Double] = [:]
+  }
+
+  static let interval: TimeAmount = .seconds(2)
+  private static let samplesKept: Int = 5
+  private static let writerMemorySeconds: Double = 300
+  /// If loops take this long to start a request whose turn has come, they lack CPU time.
+  private static let slowStart: TimeAmount = .milliseconds(2)
+
+  private let broker: Broker
+  private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+
+  init(of broker: Broker) { self.broker = broker }
+
+  func sample() {
+    let (usage, bookies, now): (StorageQueue.Usage, [BookieInfo], NIODeadline) = (
+      broker.storage.takeUsage(), broker.bookies, .now()
+    )
+    state.withLockedValue { state in
+      let seconds: Double = Double((now - exchange(&state.sampledAt, with: now)).nanoseconds) / 1e9
+      state.samples =
+        state.samples.suffix(Self.samplesKept - 1) + [
+          Sample(seconds: seconds, usage: usage, lacksMemory: broker.storage.readMemory.hasWaiters)
+        ]
+      state.writers = state.writers.mapValues { $0 / (1 + seconds / Self.writerMemorySeconds) }.filter { $0.value >= 1 }
+      for (tenant, bytes) in usage.bytes {
+        state.writers[tenant, default: 0] += Double(bytes.written) / Self.writerMemorySeconds
+      }
+      let before: [String: DiskForecast] = exchange(&state.forecasts, with: [:])
+      for bookie in bookies {
+        guard let free = bookie.freeDiskBytes, let total = bookie.totalDiskBytes else { continue }
+        state.forecasts[bookie.id, default: before[bookie.id] ?? DiskForecast()].observe(
+          free: free, total: total, now: now)
+      }
+    }
+  }
+
+  var current: RegionLoad? {
+    let state: State = state.withLockedValue { $0 }
+    let disks: [RegionLoad.FillingDisk] = state.forecasts.compactMap { bookie, forecast in
+      forecast.secondsLeft(now: .now()).flatMap {
+        $0 < 86_400 ? RegionLoad.FillingDisk(bookie: bookie, secondsLeft: $0) : nil
+      }
+    }
+    return RegionLoad(bottlenecks: bottlenecks(in: state.samples), disks: disks, writers: state.writers)
+  }
+
+  var samples: [MetricSample] {
+    let (load, storage, cluster): (RegionLoad?, StorageQueue, String) = (
+      current, broker.storage, broker.policies.localCluster
+    )
+    let sizes: KeyValuePairs<String, Int> = [
+      "meridian_storage_window_bytes": storage.windowBytes, "meridian_unstored_bytes": broker.unstoredBytes,
+      "meridian_read_memory_bytes": storage.readMemory.bytesInUse,
+      "meridian_read_memory_limit_bytes": storage.readMemory.limit,
+    ]
+    var all: [MetricSample] = sizes.map { MetricSample($0, Double($1), labels: [.init("cluster", cluster)]) }
+    for found in load?.bottlenecks ?? [] {
+      all.append(
+        MetricSample(
+          "meridian_bottleneck", 1,
+          labels: [
+            .init("cluster", cluster), .init("resource", found.resource), .init("tenant", found.heaviest?.tenant ?? ""),
+          ]))
+    }
+    let writer: String = RegionLoad.User(heaviestOf: load?.writers ?? [:])?.tenant ?? ""
+    for disk in load?.disks ?? [] {
+      all.append(
+        MetricSample(
+          "meridian_disk_full_seconds", disk.secondsLeft,
+          labels: [.init("cluster", cluster), .init("bookie", disk.bookie), .init("tenant", writer)]))
+    }
+    return all
+  }
+
+  private func bottlenecks(in samples: [Sample]) -> [RegionLoad.Bottleneck] {
+    let seconds: Double = samples.reduce(0) { $0 + $1.seconds }
+    var rates: [String: Double] = [:]
+    for (tenant, bytes) in samples.flatMap(\.usage.bytes) {
+      rates[tenant, default: 0] += Double(bytes.read + bytes.written) / seconds
+    }
+    func bottleneck(_ resource: String, _ user: RegionLoad.User?) -> RegionLoad.Bottleneck {
+      RegionLoad.Bottleneck(resource: resource, broker: broker.ownership?.name, heaviest: user)
+    }
+    var found: [RegionLoad.Bottleneck] = []
+    if Double(samples.reduce(0) { $0 + $1.usage.saturated.nanoseconds }) / 1e9 > seconds / 2 {
+      let starts: Int64 = samples.reduce(1) { $0 + Int64($1.usage.starts.count) }
+      let lacksCPU: Bool =
+        samples.reduce(0) { $0 + $1.usage.starts.delay.nanoseconds } / starts > Self.slowStart.nanoseconds
+      found.append(
+        bottleneck(
+          lacksCPU ? RegionLoad.Bottleneck.resources.cpu : RegionLoad.Bottleneck.resources.storage,
+          RegionLoad.User(heaviestOf: rates)))
+    }
+    if samples.count(where: \.lacksMemory) > samples.count / 2 {
+      found.append(bottleneck(RegionLoad.Bottleneck.resources.memory, nil))
+    }
+    return found
+  }
+}
