@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -108,6 +108,10 @@ scale: build ## Measure a million topics, 150,000 connections, a takeover and de
 
 bench-quorum: build ## Measure receipt latency and throughput with a replication quorum at a 75 ms round trip
 	@MERIDIAN_BIN=$${MERIDIAN_BIN:-$(MERIDIAN)} Benchmarks/quorum.py
+
+bench-overload: build ## Measure CPU and memory with TLS and authentication, up to a flood with 1,000 stalled consumers
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/overload.py
 
 bench-failover: build ## Measure how long Java and Python clients pause in an automatic failover (FAILOVER=--help lists the options)
 	@scripts/venv.sh
