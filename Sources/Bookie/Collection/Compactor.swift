@@ -210,6 +210,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
   private func hasRoom(toCopy log: UInt32) -> Bool {
     guard storage.diskLevel > .ok, !storage.configuration.forceCompactionWhenFull else { return true }
     let free: Int? = storage.configuration.ledgerDirectories.compactMap {
+      // A directory that cannot be measured gets no copy, or fails it with its own error.
       try? Int(clamping: storage.environment.files.space($0).free)
     }.max()
     return Int(storage.usage.liveBytes[log] ?? 0) <= (free ?? .max) / 2
