@@ -1,10 +1,10 @@
 import Catalog
 import EventLoops
 import Failover
-import LogModel
 import MetadataStore
 import PulsarWire
 import Statistics
+import TopicLog
 
 /// Remembers the topics that were deleted only in the active region, so that health reports the messages which it now lacks.
 /// No replicator would notice: messages never return to their origin by themselves. Thread-safe.
