@@ -13,6 +13,14 @@ struct DiskForecastTests {
     return forecast.secondsLeft(now: now)
   }
 
+  @Test func aQuietTenantIsNotBlamedForAnotherProgramsWrites() {
+    var forecast = DiskForecast()
+    for step: Int64 in 0..<4 {
+      forecast.observe(free: (50 - step) << 30, total: 100 << 30, now: .uptimeNanoseconds(0) + .seconds(10 * step))
+    }
+    #expect(!forecast.isLasting && !forecast.isCaused(byWrites: 1000) && forecast.isCaused(byWrites: 5e6))
+  }
+
   @Test func onlyADiskThatKeepsFillingHasAForecast() {
     #expect(secondsLeft([50, 49, 48, 47]) == 2520)
     #expect(secondsLeft([50, 49, 48]) == nil)

@@ -61,8 +61,8 @@ struct LoadChecks {
       "; tenant \($0.tenant) writes \(percent($0)) of the data"
     }
     return Finding(
-      .diskSpace, first.secondsLeft < urgentSeconds ? .warning : .notice, of: .init(region: region),
-      "the disk of \(first.bookie) will be full in about \(Humanize.seconds(first.secondsLeft))\(others)\(writer ?? "")",
+      .diskSpace, first.secondsLeft < urgentSeconds && writer != nil ? .warning : .notice, of: .init(region: region),
+      "the disk of \(first.bookie) will be full in about \(Humanize.seconds(first.secondsLeft))\(others)\(writer ?? "; the cause is not publishing")",
       remedy: "Add disk space, or shorten retention and backlogs. A bookie with a full disk becomes read-only.")
   }
 

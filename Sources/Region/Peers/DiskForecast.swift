@@ -18,6 +18,16 @@ struct DiskForecast: Sendable {
     changes.removeAll { now - $0.at > Self.memory }
   }
 
+  /// Whether it has watched the disk for so long that another program's short burst cannot be the cause.
+  var isLasting: Bool { changes.count > 1 && changes[changes.count - 1].at - changes[0].at >= .seconds(600) }
+
+  /// Whether a broker that writes at this rate plays a part. The bound is low, because that rate is a slow average and
+  /// excludes replicas and other brokers.
+  func isCaused(byWrites bytesPerSecond: Double) -> Bool {
+    guard let first = changes.first, let last = changes.last else { return false }
+    return bytesPerSecond * Double((last.at - first.at).nanoseconds) / 1e9 > Double(first.free - last.free) / 200
+  }
+
   /// The seconds until 95% are in use; nil unless the disk keeps filling.
   func secondsLeft(now: NIODeadline) -> Double? {
     guard changes.count >= 3, let space, let first = changes.first, let last = changes.last,

@@ -57,12 +57,15 @@ final class LoadWatch: Sendable {
 
   var current: RegionLoad? {
     let state: State = state.withLockedValue { $0 }
-    let disks: [RegionLoad.FillingDisk] = state.forecasts.compactMap { bookie, forecast in
-      forecast.secondsLeft(now: .now()).flatMap {
-        $0 < 86_400 ? RegionLoad.FillingDisk(bookie: bookie, secondsLeft: $0) : nil
-      }
+    let written: Double = state.writers.values.reduce(0, +)
+    var (disks, isCause): ([RegionLoad.FillingDisk], Bool) = ([], false)
+    for (bookie, forecast) in state.forecasts {
+      guard let seconds = forecast.secondsLeft(now: .now()), seconds < 86_400 else { continue }
+      let isOwn: Bool = forecast.isCaused(byWrites: written)
+      if isOwn || forecast.isLasting { disks.append(RegionLoad.FillingDisk(bookie: bookie, secondsLeft: seconds)) }
+      isCause = isCause || isOwn
     }
-    return RegionLoad(bottlenecks: bottlenecks(in: state.samples), disks: disks, writers: state.writers)
+    return RegionLoad(bottlenecks: bottlenecks(in: state.samples), disks: disks, writers: isCause ? state.writers : [:])
   }
 
   var samples: [MetricSample] {
@@ -75,20 +78,23 @@ final class LoadWatch: Sendable {
       "meridian_read_memory_limit_bytes": storage.readMemory.limit,
     ]
     var all: [MetricSample] = sizes.map { MetricSample($0, Double($1), labels: [.init("cluster", cluster)]) }
-    for found in load?.bottlenecks ?? [] {
+    let (disk, cpu, memory): (String, String, String) = RegionLoad.Bottleneck.resources
+    for resource in [disk, cpu, memory] {
+      let found: RegionLoad.Bottleneck? = load?.bottlenecks.first { $0.resource == resource }
       all.append(
         MetricSample(
-          "meridian_bottleneck", 1,
+          "meridian_bottleneck", found == nil ? 0 : 1,
           labels: [
-            .init("cluster", cluster), .init("resource", found.resource), .init("tenant", found.heaviest?.tenant ?? ""),
+            .init("cluster", cluster), .init("resource", resource), .init("tenant", found?.heaviest?.tenant ?? ""),
           ]))
     }
     let writer: String = RegionLoad.User(heaviestOf: load?.writers ?? [:])?.tenant ?? ""
-    for disk in load?.disks ?? [] {
+    for bookie in broker.bookies {
+      let seconds: Double = load?.disks.first { $0.bookie == bookie.id }?.secondsLeft ?? .infinity
       all.append(
         MetricSample(
-          "meridian_disk_full_seconds", disk.secondsLeft,
-          labels: [.init("cluster", cluster), .init("bookie", disk.bookie), .init("tenant", writer)]))
+          "meridian_disk_full_seconds", seconds,
+          labels: [.init("cluster", cluster), .init("bookie", bookie.id), .init("tenant", writer)]))
     }
     return all
   }

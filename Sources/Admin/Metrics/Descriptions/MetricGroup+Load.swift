@@ -12,7 +12,7 @@ extension MetricGroup {
 
   static let bottlenecks: MetricGroup = MetricGroup(
     title: "Bottlenecks",
-    note: "A series exists only while requests wait. `tenant` is the tenant that causes most of the load.",
+    note: "One series per resource. `tenant` is the tenant that causes most of the load.",
     labels: ["cluster", "resource", "tenant"],
     metrics: [
       .gauge(
@@ -23,7 +23,7 @@ extension MetricGroup {
   static let fillingDisks: MetricGroup = MetricGroup(
     title: "Disks that fill up",
     note:
-      "A series exists only while a disk will be full within a day. `tenant` is the reporting broker's largest writer.",
+      "The value is +Inf unless a disk will be full within a day. `tenant` is the reporting broker's largest writer.",
     labels: ["cluster", "bookie", "tenant"],
     metrics: [
       .gauge("meridian_disk_full_seconds", "Estimated time until 95% of the bookie's fullest ledger disk are in use.")
