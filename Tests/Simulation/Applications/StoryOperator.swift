@@ -184,6 +184,8 @@ final class StoryOperator: @unchecked Sendable {
       if let change = report.notCompared.first(where: { $0.reason.hasSuffix("repeat the command") }) {
         throw Violation(change.reason)
       }
+      // A full disk can outlast the wait. A stall that does not end still fails the story.
+      if let stall = report.differences.first(where: { $0.kind == .stalled }) { throw Violation("\(stall)") }
       return report
     }
   }

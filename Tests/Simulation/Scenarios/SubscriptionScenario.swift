@@ -32,6 +32,8 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
   private var publishedBeforeEvent: Int?
   /// Acknowledgements from before the subscription was replicated do not reach a copy that exists already.
   private var publishedBeforeReplication: Int = 0
+  /// The same holds in a rebuilt region, where the consumer can create an unreplicated subscription before the copy arrives.
+  private var acknowledgedUnreplicated: Set<Int> = []
   /// By message number: what a consumer has acknowledged since the last seek back, and before it.
   private var acknowledged: Set<Int> = []
   private var undone: Set<Int> = []
@@ -127,7 +129,7 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
       guard let cursor = cursor(in: region) else { return "\(region.name) has no copy of the subscription" }
       copies.append((region, cursor))
     }
-    for record in records[publishedBeforeReplication...] {
+    for record in records[publishedBeforeReplication...] where !acknowledgedUnreplicated.contains(record.number) {
       // A seek says nothing about a message that its region never had, so some regions may repeat it.
       if event == .seekBack || event == .seekForward, precedesEvent(record), !record.regions.contains(site.name) {
         continue
@@ -170,6 +172,11 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
       guard isCumulative || isHole[record.number] == false else { return }
       stage.note("CONSUMER acknowledges \(record) in \(region.name)\(isCumulative ? " cumulatively" : "")")
       stage.tally.note("replicated acknowledgements")
+      if region.topic?.subscriptions[Self.name]?.isReplicated == false,
+        mesh.history.lives.contains(where: { $0.isLost && $0.name == region.name })
+      {
+        acknowledgedUnreplicated.insert(record.number)
+      }
       acknowledged.insert(record.number)
       if isCumulative { consumer.acknowledgeCumulative(message) } else { consumer.acknowledge(message) }
     }

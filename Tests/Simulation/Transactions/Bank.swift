@@ -120,10 +120,19 @@ final class Bank: @unchecked Sendable {
     try stage.wait(.seconds(5)) { flink[0].isIdle }
   }
 
+  /// As `AutoClusterFailover` does after its delay. The refill of a closed region can be waiting for this client's commit.
+  private func leaveClosedRegion(_ client: LibraryClient) {
+    guard let region = mesh.regions.first(where: { $0.name == client.regions[0] }) else { return }
+    let isClosed: () -> Bool = { region.brokers.contains { $0.core?.broker.clientGate.isClosed == true } }
+    guard isClosed() else { return }
+    stage.after(.seconds(10)) { if isClosed() { client.unreachable.insert(region.name) } }
+  }
+
   func commitCheckpoint() {
     holdsCheckpoint = false
     guard let deal = checkpoint.take() else { return }
     let clerk: Clerk = deal.isAtomic ? flink[dice.number(1...2)] : flink[1]
+    leaveClosedRegion(clerk.client)
     clerk.assign(isRequired: true) { [self] in
       books.noteFailovers()
       let isOvertaken: Bool = deal.metFailover
