@@ -14,13 +14,16 @@ ARG RUNTIME_IMAGE=debian:bookworm-slim
 
 # ---- everything except the binary
 FROM ${RUNTIME_IMAGE} AS runtime
-# etcd, so that one image runs every role of a region; ca-certificates for public OpenID Connect issuers.
+# etcd, so that one image runs every role of a region; ca-certificates for public OpenID Connect issuers. Existing members keep
+# running etcd 3.4 until they are upgraded to etcd-3.5, which cannot be undone.
+COPY docker/fetch-etcd.sh /tmp/
 RUN apt-get update -qq \
   && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends etcd-server ca-certificates \
-  && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb
+  && /tmp/fetch-etcd.sh /usr/bin/etcd-3.5 \
+  && rm -rf /tmp/fetch-etcd.sh /var/lib/apt/lists/* /var/cache/apt/archives/*.deb
 RUN groupadd --gid 10650 meridian \
   && useradd --uid 10650 --gid 10650 --home-dir /data --no-create-home --shell /usr/sbin/nologin meridian \
-  && install -d -o meridian -g meridian -m 0750 /data /journal /certs /authority \
+  && install -d -o meridian -g meridian -m 0750 /data /journal /certs /authority /cluster \
     /secrets /secrets/etcd /secrets/bookie /secrets/broker /secrets/proxy /secrets/admin \
   && ln -s /opt/meridian/meridian /usr/local/bin/meridian
 # A crash prints the stack of every thread; the program that walks it is beside the binary. Registers are left out: what they

@@ -156,7 +156,7 @@ if [ -z "${MERIDIAN_IMAGE:-}" ]; then
     base_images runtime
     say "packaging $MERIDIAN_BIN"
     mkdir -p "$work/context/docker" "$work/context/meridian.libs"
-    cp docker/{entrypoint,healthcheck,secrets}.sh "$work/context/docker/"
+    cp docker/{entrypoint,fetch-etcd,healthcheck,secrets}.sh "$work/context/docker/"
     strip --strip-debug -o "$work/context/meridian" "$MERIDIAN_BIN" 2>/dev/null ||
       cp "$MERIDIAN_BIN" "$work/context/meridian"
     # The Swift libraries that it is linked to, found beside the binary by its run path; Debian's are installed.
