@@ -34,7 +34,9 @@ extension ClientSession {
   func handle(_ command: ProtoCommandMeridianLink) {
     let region: ProtoMeridianPeer
     do { region = try replicatorAdmission.provenRegion() } catch { return send(.error(command.requestID, error)) }
-    let sender = LinkSender(region: region.region, incarnation: region.incarnation, principal: identity.principal)
+    let sender = LinkSender(
+      region: region.region, incarnation: region.incarnation, principal: identity.principal,
+      authority: connection.peer?.peerAuthority)
     // Each handler checks the permissions for what its message names.
     run(needing: Permission(.probe)) {
       try await self.broker.linkInbox.handle(kind: command.kind, body: command.body, from: sender)

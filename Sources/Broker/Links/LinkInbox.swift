@@ -11,6 +11,8 @@ package struct LinkSender: Sendable {
   package let incarnation: UInt64
   /// The role of the connection, for permission checks and the audit log.
   package let principal: Principal
+  /// The fingerprint of the stored CA of that region that has verified the connection, if one has.
+  package var authority: String?
   /// Set if relays of this namespace delivered the message. The principal is then that of the last relay.
   var relayedFor: NamespaceName?
   /// The regions that such a message has passed, from its source to this one.

@@ -113,8 +113,10 @@ package struct PeerTrust: Sendable {
     let inFiles: [RegionAuthority] = (try? await readOwn())?.authorities ?? []
     let offered: [String] = store.all.values.flatMap { $0.offered ?? [] }
     let ours: Set<String> = Set(inFiles.map(\.fingerprint) + offered)
-    let changed = try await change(sender.region) {
-      if !$0.authorities.isEmpty { $0.accept(announced, nowMs: nowMs, own: ours) }
+    let changed = try await change(sender.region) { peer in
+      // A connection outlives the removal of its CA by a moment, in which it must not announce that CA again.
+      guard peer.authorities.contains(where: { $0.fingerprint == sender.authority ?? $0.fingerprint }) else { return }
+      peer.accept(announced, nowMs: nowMs, own: ours)
     }
     if changed {
       for authority in announced where ours.contains(authority.fingerprint) {

@@ -37,12 +37,18 @@ public struct CertificateAuthority: Sendable {
   /// Loads the authority in `directory`.
   /// - Throws: `TLSError.configuration` when a file is missing or they do not belong together.
   public init(directory: String) throws {
-    certificatePEM = try PrivateFile.read(directory + "/" + Self.certificateFileName)
-    privateKeyPEM = try PrivateFile.read(directory + "/" + Self.privateKeyFileName)
+    try self.init(
+      certificatePEM: PrivateFile.read(directory + "/" + Self.certificateFileName),
+      privateKeyPEM: PrivateFile.read(directory + "/" + Self.privateKeyFileName), in: directory)
+  }
+
+  /// - Parameter place: where they are stored, for the error.
+  package init(certificatePEM: String, privateKeyPEM: String, in place: String) throws {
+    (self.certificatePEM, self.privateKeyPEM) = (certificatePEM, privateKeyPEM)
     let certificate = try LibraryCertificate(pem: certificatePEM)
     let key = try LibraryKey(pem: privateKeyPEM)
     guard X509_check_private_key(certificate.handle, key.handle) == 1 else {
-      throw TLSError.configuration("the key in \(directory) does not belong to the CA certificate.")
+      throw TLSError.configuration("the key in \(place) does not belong to the CA certificate.")
     }
   }
 
@@ -127,25 +133,46 @@ public struct CertificateAuthority: Sendable {
     let certificateFile = "\(directory)/\(name).crt"
     let keyFile = "\(directory)/\(name).key"
     if try PrivateFile.exists(certificateFile), try PrivateFile.exists(keyFile) {
-      let issuer = try LibraryKey(pem: privateKeyPEM)
-      let (certificatePEM, keyPEM) = (try PrivateFile.read(certificateFile), try PrivateFile.read(keyFile))
-      if let certificate = try? LibraryCertificate(pem: certificatePEM), let key = try? LibraryKey(pem: keyPEM),
-        X509_verify(certificate.handle, issuer.handle) == 1
-      {
-        let isWhole = X509_check_private_key(certificate.handle, key.handle) == 1
-        if isWhole, certificate.holds(forHours: days > 90 ? 30 * 24 : days * 12),
-          certificate.names(hosts: dnsNames, addresses: ipAddresses)
-        {
-          return false
-        }
-      } else if !replacesOthers {
-        return false
-      }
+      let found: Standing = try standing(
+        of: PrivateFile.read(certificateFile), key: PrivateFile.read(keyFile), dnsNames: dnsNames,
+        ipAddresses: ipAddresses, days: days)
+      if found == .current || found == .foreign && !replacesOthers { return false }
     }
     try issueFiles(
       name: name, directory: directory, commonName: commonName, dnsNames: dnsNames, ipAddresses: ipAddresses, days: days
     )
     return true
+  }
+
+  package enum Standing { case current, due, foreign }
+
+  /// Whether a certificate and its key, both in PEM, need to be replaced, by the rule of `renewFiles`.
+  package func standing(of pem: String, key: String, dnsNames: [String], ipAddresses: [String], days: Int) throws
+    -> Standing
+  {
+    let issuer: LibraryKey = try LibraryKey(pem: privateKeyPEM)
+    guard let certificate = try? LibraryCertificate(pem: pem), let key = try? LibraryKey(pem: key) else {
+      return .foreign
+    }
+    defer { withExtendedLifetime((issuer, certificate, key)) { ERR_clear_error() } }
+    guard X509_verify(certificate.handle, issuer.handle) == 1 else { return .foreign }
+    let isCurrent: Bool =
+      X509_check_private_key(certificate.handle, key.handle) == 1
+      && certificate.holds(forHours: days > 90 ? 30 * 24 : days * 12)
+      && certificate.names(hosts: dnsNames, addresses: ipAddresses)
+    return isCurrent ? .current : .due
+  }
+
+  /// A new intermediate CA below this root.
+  package func intermediate(for region: String, days: Int) throws -> CertificateAuthority {
+    try CertificateAuthority(commonName: RegionIssuer(of: region).commonName, days: days, below: self)
+  }
+
+  /// A CRL without entries, in PEM.
+  package func emptyRevocations() throws -> String {
+    let revocations = Revocations()
+    try revocations.add(nil, by: self)
+    return try revocations.pems().joined()
   }
 
   /// The library takes names in a small language of its own, which a name must not be able to speak.

@@ -29,7 +29,7 @@ package final class LibraryCertificate {
     try LibraryPEM.read(file, "certificate file", .certificate, LibraryCertificate.init(reading:))
   }
 
-  static func all(inText text: String) throws(TLSError) -> [LibraryCertificate] {
+  package static func all(inText text: String) throws(TLSError) -> [LibraryCertificate] {
     try LibraryPEM.read(text: text, .certificate, LibraryCertificate.init(reading:))
   }
 
@@ -76,7 +76,12 @@ package final class LibraryCertificate {
     try LibraryText.writing { min(1, i2a_ASN1_INTEGER($0, X509_get_serialNumber(handle))) }
   }
 
-  func isIssued(by issuer: LibraryCertificate) -> Bool { X509_verify(handle, X509_get0_pubkey(issuer.handle)) == 1 }
+  package func isIssued(by issuer: LibraryCertificate) -> Bool {
+    X509_verify(handle, X509_get0_pubkey(issuer.handle)) == 1
+  }
+
+  /// Whether one of the CRLs in a PEM text lists it.
+  package func isRevoked(by lists: String) throws(TLSError) -> Bool { try Revocations(pems: [lists]).contains(handle) }
 
   /// Whether it is valid for so long from now on.
   func holds(forHours hours: Int) -> Bool { expiresAtMs / 1000 > time(nil) + hours * 3600 }

@@ -28,6 +28,10 @@ package enum PrivateFile {
 
   /// - Parameter mode: the permissions, from the first moment on.
   package static func write(_ text: String, to path: String, mode: mode_t) throws(TLSError) {
+    try write(bytes: Array(text.utf8), to: path, mode: mode)
+  }
+
+  package static func write(bytes: [UInt8], to path: String, mode: mode_t) throws(TLSError) {
     let temporary = "\(path).\(getpid()).tmp"
     // Never through a link that somebody else has put there.
     unlink(temporary)
@@ -36,7 +40,7 @@ package enum PrivateFile {
     // A key that root renews must stay its server's.
     var old = stat()
     if lstat(path, &old) == 0 { _ = fchown(descriptor, old.st_uid, old.st_gid) }
-    var remaining = Array(text.utf8)[...]
+    var remaining = bytes[...]
     var isComplete = fchmod(descriptor, mode) == 0
     while isComplete, !remaining.isEmpty {
       let count = remaining.withUnsafeBytes { systemWrite(descriptor, $0) }

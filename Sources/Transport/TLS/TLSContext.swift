@@ -96,6 +96,8 @@ final class LibraryContext: @unchecked Sendable {
   let role: TLSContext.Role
   private(set) var certificateEnd: CertificateEnd?
   private(set) var revocations: Revocations?
+  /// The fingerprints of the certificates in a server's trust file.
+  private(set) var clientRoots: Set<String> = []
   /// The context depends on the system's CA certificates, and there are none.
   private(set) var lacksSystemRoots: Bool = false
 
@@ -181,6 +183,7 @@ final class LibraryContext: @unchecked Sendable {
     var subjects: Set<UInt> = []
     for root in try LibraryPEM.read(roots, "trust roots file", .certificate, LibraryCertificate.init(reading:)) {
       defer { withExtendedLifetime(root) {} }
+      if role == .server { clientRoots.insert(root.fingerprint) }
       let isListed = role == .server && subjects.insert(X509_subject_name_hash(root.handle)).inserted
       guard X509_STORE_add_cert(store, root.handle) == 1, !isListed || SSL_CTX_add_client_CA(handle, root.handle) == 1
       else { throw .configuration("OpenSSL rejected the trust roots file \(roots) (\(LibraryErrors.take())).") }

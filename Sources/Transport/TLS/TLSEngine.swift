@@ -229,7 +229,7 @@ final class TLSEngine {
   func peer() -> TLSPeer {
     var peer = TLSPeer()
     if context.role == .server, let peerProof {
-      peer.peerRegion = peerProof.region
+      (peer.peerRegion, peer.peerAuthority) = (peerProof.region, peerProof.fingerprint)
     } else if let guestChain {
       peer.guestChain = guestChain
     } else if let certificate = SSL_get0_peer_certificate(ssl) {
@@ -244,6 +244,19 @@ final class TLSEngine {
   /// Whether the lists of `context` have a certificate of the other end.
   func isRevoked(by context: LibraryContext) -> Bool {
     context.revocations?.first(ofChain: SSL_get0_verified_chain(ssl)) != nil
+  }
+
+  /// Whether a CA of the trust file has verified the client, and `current` trusts no certificate of that chain any more.
+  func hasLostRoot(in current: LibraryContext) -> Bool {
+    guard current !== context, peerProof == nil, guestChain == nil,
+      !context.clientRoots.isSubset(of: current.clientRoots)
+    else { return false }
+    var index: Int32 = 0
+    while let certificate = meridian_chain_at(SSL_get0_verified_chain(ssl), index) {
+      if current.clientRoots.contains(LibraryCertificate.fingerprint(of: certificate)) { return false }
+      index += 1
+    }
+    return true
   }
 
   /// When the first certificate of the other end's verified chain expires.

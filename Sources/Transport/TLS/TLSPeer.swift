@@ -19,6 +19,8 @@ public struct TLSPeer: Sendable, Hashable {
   /// Set if a client's certificate was verified with the CA of this peer region. The certificate proves nothing else, so the
   /// names are empty and ``isVerified`` is false.
   package var peerRegion: String?
+  /// The fingerprint of that CA.
+  package var peerAuthority: String?
   /// The chain (PEM) of a client certificate from one of the ``GuestAuthorities``. The names are then empty, and ``isVerified``
   /// is false.
   package var guestChain: String?

@@ -42,7 +42,7 @@ final class TLSSession {
     return writes.removeAll()
   }
 
-  /// Closes the connection when the other end's verified chain expires or is revoked, or its peer CA is removed.
+  /// Closes the connection when the other end's verified chain expires or is revoked, or the CA of a peer or client is removed.
   func watchCertificate(of connection: Connection) {
     guard connection.peer?.isVerified == true || engine.peerProof != nil || engine.guestChain != nil,
       let expiryMs = engine.peerExpiryMs
@@ -67,6 +67,8 @@ final class TLSSession {
       connection.close(TLSError.certificateRejected("certificate has expired"))
     } else if isRevoked {
       connection.close(TLSError.certificateRejected("certificate revoked"))
+    } else if engine.hasLostRoot(in: context.current) {
+      connection.close(TLSError.certificateRejected("its CA was removed from the trust file"))
     } else {
       scheduleCheck(of: connection, expiryMs: expiryMs)
     }
