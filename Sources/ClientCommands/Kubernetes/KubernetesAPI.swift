@@ -14,6 +14,12 @@ struct KubernetesAPI {
     var serviceAccount: PathArgument = PathArgument("/var/run/secrets/kubernetes.io/serviceaccount")
   }
 
+  enum Resource: String {
+    case pods, deployments
+    case claims = "persistentvolumeclaims"
+    case statefulSets = "statefulsets"
+  }
+
   private static let attempts: Int = 6
   private static let patience: TimeAmount = .seconds(15)
 
@@ -51,21 +57,51 @@ struct KubernetesAPI {
 
   /// Sets an annotation of a StatefulSet in the pod's namespace, if the StatefulSet exists.
   func annotate(statefulSet name: String, _ key: String, _ value: String) async throws {
-    let path: String = path(ofStatefulSet: name)
-    let patch: JSONValue = .object(["metadata": .object(["annotations": .object([key: .string(value)])])])
-    let (status, body) = try await send("PATCH", path, JSON.encode(patch))
+    try await patch(
+      .statefulSets, name, .object(["metadata": .object(["annotations": .object([key: .string(value)])])]))
+  }
+
+  /// Merges `changes` into an object, if it exists.
+  func patch(_ resource: Resource, _ name: String, _ changes: JSONValue, dryRun: Bool = false) async throws {
+    let path: String = path(resource, name)
+    let (status, body) = try await send("PATCH", path + (dryRun ? "?dryRun=All" : ""), JSON.encode(changes))
     guard status == 200 || status == 404 && body["reason"] == .string("NotFound") else {
       throw Self.failure("PATCH", path, status, body)
     }
   }
 
-  /// The number of pods that a StatefulSet in the pod's namespace is set to; 0 if there is none.
-  func replicas(ofStatefulSet name: String) async throws -> Int {
-    Int(try await get(path(ofStatefulSet: name))?["spec"]["replicas"].integerValue ?? 0)
+  /// Deletes an object, but not a successor with the same name. A StatefulSet leaves its pods running.
+  func delete(_ resource: Resource, _ name: String, uid: String) async throws {
+    let options: JSONValue = .object([
+      "preconditions": .object(["uid": .string(uid)]),
+      "propagationPolicy": .string(resource == .statefulSets ? "Orphan" : "Background"),
+    ])
+    let (status, body) = try await send("DELETE", path(resource, name), JSON.encode(options))
+    guard [200, 202, 404, 409].contains(status) else {
+      throw Self.failure("DELETE", path(resource, name), status, body)
+    }
   }
 
-  private func path(ofStatefulSet name: String) -> String {
-    "/apis/apps/v1/namespaces/\(AdminSession.escape(namespace))/statefulsets/\(AdminSession.escape(name))"
+  /// The job's deadline limits the wait.
+  func awaitDeletion(_ resource: Resource, _ name: String, uid: String) async throws {
+    while try await get(path(resource, name))?["metadata"]["uid"].text == uid { try await pause(for: .seconds(1)) }
+  }
+
+  /// The pods in the namespace that match a label selector.
+  func pods(_ selector: String) async throws -> [JSONValue] {
+    try await get("\(collection(.pods))?labelSelector=\(AdminSession.escape(selector))")?["items"].array ?? []
+  }
+
+  /// The number of pods that a StatefulSet in the pod's namespace is set to; 0 if there is none.
+  func replicas(ofStatefulSet name: String) async throws -> Int {
+    Int(try await get(path(.statefulSets, name))?["spec"]["replicas"].integerValue ?? 0)
+  }
+
+  func path(_ resource: Resource, _ name: String) -> String { "\(collection(resource))/\(AdminSession.escape(name))" }
+
+  private func collection(_ resource: Resource) -> String {
+    let group: String = resource == .pods || resource == .claims ? "/api/v1" : "/apis/apps/v1"
+    return "\(group)/namespaces/\(AdminSession.escape(namespace))/\(resource.rawValue)"
   }
 
   private static func failure(_ method: String, _ path: String, _ status: Int, _ body: JSONValue) -> CommandFailure {

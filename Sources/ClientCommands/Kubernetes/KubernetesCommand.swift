@@ -13,7 +13,10 @@ struct KubernetesCommand: AsyncParsableCommand {
 
       Example: meridian kubernetes secrets --prefix us-meridian --region us
       """,
-    subcommands: [KubernetesSecretsCommand.self, Pin.self, KubernetesBookiesCommand.self, Rack.self])
+    subcommands: [
+      KubernetesSecretsCommand.self, Pin.self, KubernetesBookiesCommand.self, KubernetesVolumesCommand.self,
+      KubernetesRollCommand.self, KubernetesAwaitCommand.self, Rack.self,
+    ])
 
   /// The ConfigMap with what is known about a region's volumes.
   struct State: ParsableArguments {
@@ -32,7 +35,8 @@ struct KubernetesCommand: AsyncParsableCommand {
       example: "kubernetes pin --config-map us-meridian-state region=us")
 
     @OptionGroup var state: State
-    @Argument(help: "Values to record, as KEY=VALUE.") var values: [String] = []
+    @Argument(help: "Values to record, as KEY=VALUE. A note after a semicolon is kept, but not compared.") var values:
+      [String] = []
 
     func validate() throws {
       guard try !Arguments.pairs(values, "<values>").isEmpty else {
@@ -46,10 +50,11 @@ struct KubernetesCommand: AsyncParsableCommand {
       try await record.update { stored in
         var problems: [String] = []
         for (key, value) in wanted.sorted(by: { $0.key < $1.key }) {
-          if let old = stored[text: key], old != value.text {
-            problems.append("\(key) cannot change from \(old.shown) to \(value.text.shown)")
+          let new: String = Self.withoutNote(value.text)
+          if let old = stored[text: key].map(Self.withoutNote), old != new {
+            problems.append("\(key) cannot change from \(old.shown) to \(new.shown)")
           }
-          stored[text: key] = value.text
+          if stored[key] == nil || new != value.text { stored[text: key] = value.text }
         }
         guard problems.isEmpty else {
           throw CommandFailure(
@@ -60,6 +65,9 @@ struct KubernetesCommand: AsyncParsableCommand {
         }
       }
     }
+
+    /// Release 0.3.0 compares the note too, so a note makes its chart refuse a rollback.
+    private static func withoutNote(_ value: String) -> String { String(value.prefix { $0 != ";" }) }
   }
 
   struct Rack: AsyncParsableCommand {

@@ -36,7 +36,7 @@ package enum Output {
 
   /// Writes all bytes unchanged. Blocks.
   /// - Returns: whether they were taken; not when a reader has gone, or a disk is full: `errno` has the reason.
-  static func write(_ bytes: some Sequence<UInt8>, to descriptor: CInt) -> Bool {
+  package static func write(_ bytes: some Sequence<UInt8>, to descriptor: CInt) -> Bool {
     Array(bytes).withUnsafeBytes { all in
       var rest = all
       while !rest.isEmpty {

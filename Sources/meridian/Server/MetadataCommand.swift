@@ -1,5 +1,6 @@
 import ClientCommands
 import Commands
+import EventLoops
 import FoundationEssentials
 import Glibc
 import MetadataStore
@@ -19,12 +20,20 @@ struct MetadataCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "dump", "Write all metadata to a file; a region that uses etcd can keep running.",
       example: "metadata dump --from etcd://127.0.0.1:2379 us.dump")
-    @Option(help: "URL of the source metadata store.") var from: String
-    @Argument(help: "Dump file to write.") var file: PathArgument
+    @Option(help: "URL of the source metadata store (default: MERIDIAN_METADATA_STORE_URL).") var from: String?
+    @Argument(help: "Dump file to write, or - for standard output.") var file: PathArgument
     @OptionGroup var tls: MetadataTLSOptions
 
     func run() async throws {
-      let dump = try await tls.withStore(from, mustExist: true) { try await MetadataDump(of: $0) }
+      let url: String = try MetadataCommand.url(from, "--from")
+      guard file.path != "-" || isatty(STDOUT_FILENO) == 0 else {
+        throw CommandFailure("a terminal would damage the dump; redirect the output, and omit -t from `kubectl exec`")
+      }
+      let dump = try await tls.withStore(url, mustExist: true) { try await MetadataDump(of: $0) }
+      if file.path == "-" {
+        guard Output.write(try dump.file(), to: STDOUT_FILENO) else { throw SystemError(errno, "write the dump") }
+        return Output.note("\(dump.count) records were written\n")
+      }
       ProgressLine.step("Writing and verifying \(dump.count) records")
       // It has the keys of the ledgers.
       umask(0o077)
@@ -37,11 +46,14 @@ struct MetadataCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "restore", "Restore a dump file into an empty metadata store.",
       example: "metadata restore --to etcd://127.0.0.1:2379 us.dump")
-    @Option(help: "URL of the destination metadata store.") var to: String
-    @Argument(help: "Dump file written by `metadata dump`.") var file: PathArgument
+    @Option(help: "URL of the destination metadata store (default: MERIDIAN_METADATA_STORE_URL).") var to: String?
+    @Argument(help: "Dump file written by `metadata dump`, or - for standard input.") var file: PathArgument
     @OptionGroup var tls: MetadataTLSOptions
 
-    func run() async throws { try await tls.restore(MetadataCommand.read(file), to) }
+    func run() async throws {
+      let url: String = try MetadataCommand.url(to, "--to")
+      try await tls.restore(MetadataCommand.read(file), url)
+    }
   }
 
   struct Migrate: AsyncParsableCommand {
@@ -75,8 +87,25 @@ struct MetadataCommand: AsyncParsableCommand {
     }
   }
 
+  private static func url(_ given: String?, _ flag: String) throws -> String {
+    guard let url = given ?? ProcessInfo.processInfo.environment["MERIDIAN_METADATA_STORE_URL"] else {
+      throw ValidationError("specify \(flag), or set MERIDIAN_METADATA_STORE_URL")
+    }
+    return url
+  }
+
+  private static func standardInput() -> Data? {
+    var bytes: Data = .init()
+    var piece: [UInt8] = .init(repeating: 0, count: 1 << 16)
+    while case let count = Glibc.read(STDIN_FILENO, &piece, piece.count), count != 0 {
+      guard count > 0 || errno == EINTR else { return nil }
+      bytes.append(contentsOf: piece.prefix(max(0, count)))
+    }
+    return bytes
+  }
+
   private static func read(_ file: PathArgument) throws -> MetadataDump {
-    guard let bytes = FileManager.default.contents(atPath: file.path) else {
+    guard let bytes = file.path == "-" ? standardInput() : FileManager.default.contents(atPath: file.path) else {
       throw CommandFailure("cannot read \(file.path)")
     }
     do { return try MetadataDump(file: Array(bytes)) } catch { throw CommandFailure("\(file.path): \(error)") }
