@@ -46,7 +46,10 @@ package final class Doorkeeper: Sendable {
     if next.settings.openID == last.settings.openID, next.issuers.count == last.issuers.count {
       next.issuers = last.issuers
     }
-    authenticator.withLockedValue { $0 = next }
+    authenticator.withLockedValue {
+      next.revoked = $0.revoked
+      $0 = next
+    }
     do {
       let own = try ClientCredential(plugin: next.settings.clientPlugin, parameters: next.settings.clientParameters)
       credential.withLockedValue { $0 = own }
@@ -61,6 +64,20 @@ package final class Doorkeeper: Sendable {
 
   /// Replaces the credentials of other regions that namespaces accept.
   package func use(guests next: GuestIssuers) { guests.withLockedValue { $0 = next } }
+
+  /// Replaces this region's token revocations.
+  /// - Parameter region: nil in a process that accepts no shared credentials.
+  package func use(revocations: RevocationList, of region: String?) {
+    authenticator.withLockedValue { $0.revoked = (revocations, region) }
+  }
+
+  package var revocations: RevocationList { authenticator.withLockedValue { $0.revoked.list } }
+
+  /// The revocations that came with shared credentials, by issuing region.
+  package var sharedRevocations: [String: RevocationList] { guests.withLockedValue { $0.revocations } }
+
+  /// The fingerprints of the keys and OpenID issuers in the settings. Regions with one in common accept the same tokens.
+  package var signers: [String] { authenticator.withLockedValue { $0 }.signers }
 
   /// What other regions need to verify this broker's tokens.
   package func offer(incarnation: UInt64) -> CredentialOffer {

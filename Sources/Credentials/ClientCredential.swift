@@ -60,6 +60,12 @@ package final class ClientCredential: Equatable, Sendable {
     }
   }
 
+  /// As ``proof()``, but it does not ask an OAuth 2.0 issuer for a new token.
+  package func proofInUse() async throws -> Proof {
+    guard case .oauth2 = kind else { return try await proof() }
+    return Proof(method: "token", secret: granted.withLockedValue { $0.token }.utf8)
+  }
+
   /// Checks what can be checked without the network: that its files are readable and its token is well-formed. Blocks.
   package func checkLocally() throws {
     switch kind {

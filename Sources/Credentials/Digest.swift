@@ -8,6 +8,11 @@ package enum Digest {
     return EVP_Q_digest(nil, name, nil, bytes, bytes.count, &digest, &count) == 1 ? Array(digest[..<count]) : nil
   }
 
+  /// The first half of the SHA-256 digest, in hexadecimal.
+  package static func name(of bytes: [UInt8]) -> String {
+    (of(bytes, "SHA256") ?? []).prefix(16).map { String(0x100 | Int($0), radix: 16).dropFirst() }.joined()
+  }
+
   /// Compares in a time that tells nothing of where they differ.
   static func areEqual(_ a: [UInt8], _ b: [UInt8]) -> Bool { a.count == b.count && CRYPTO_memcmp(a, b, a.count) == 0 }
 }

@@ -31,6 +31,9 @@ package struct Proof: Sendable {
     method == "token" ? "Bearer \(secret)" : method == "basic" ? "Basic \(Base64.encode(secret.utf8))" : nil
   }
 
+  /// Nil unless it is a well-formed token.
+  package var token: Token? { method == "token" ? try? Token(String(secret.trimmed)) : nil }
+
   /// Whether it is a token that claims to have expired. The signature is not checked.
   package func isExpiredToken(nowMs: Int64) -> Bool {
     (try? Token(String(secret.trimmed)))?.claims.milliseconds("exp").map { $0 <= nowMs } ?? false

@@ -27,6 +27,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case failover = 26
   case coordinator = 27
   case readiness = 28
+  case revocationCheck = 29
 }
 
 /// A request that one region sends to another over a link.

@@ -25,7 +25,7 @@ enum LinkFuzzing {
       LinkCredentials.self, LinkTopicUse.self, LinkTopicDeletion.self, LinkSubscriptions.self, LinkHomes.self,
       LinkHome.self, LinkStreamBarrier.self, LinkReadPosition.self, LinkTopicOwner.self, LinkRelay.self,
       LinkRouted.self, LinkSchemas.self, LinkSchemaClaim.self, LinkClientQuery.self, LinkOrderTurn.self,
-      LinkOwedEntries.self, LinkElection.self, LinkCoordinator.self,
+      LinkOwedEntries.self, LinkElection.self, LinkCoordinator.self, LinkRevocationCheck.self,
     ]
     return Dictionary(uniqueKeysWithValues: types.map { ($0.kind, $0) })
   }()

@@ -15,6 +15,8 @@ package struct Authenticator: Sendable {
   private var keys: [TokenKey] = []
   private var passwords: PasswordChecks?
   var issuers: NameMap<IssuerKeys> = [:]
+  /// The revocations of this region, and its name.
+  var revoked: (list: RevocationList, region: String?) = (RevocationList(), nil)
   /// All that was read.
   private var files: [[UInt8]] = []
 
@@ -78,6 +80,9 @@ package struct Authenticator: Sendable {
   /// Whether the common name of a verified certificate is a role.
   var acceptsCommonNames: Bool { providers.contains(.tls) && settings.certificateRole == .commonName }
 
+  /// The fingerprints of the keys and OpenID issuers whose tokens it accepts.
+  var signers: [String] { keys.map(\.fingerprint) + issuers.map { Digest.name(of: Array($0.key.utf8)) }.sorted() }
+
   /// The token keys and the rules for roles, without CAs.
   func offer(incarnation: UInt64) -> CredentialOffer {
     var issued: IssuedCredentials = IssuedCredentials(incarnation: incarnation)
@@ -112,6 +117,8 @@ package struct Authenticator: Sendable {
       if settings.checksOriginalProof, let proof = who.originalProof {
         let client = try await check(proof, nil, guests)
         (role, endMs, guest) = (client.role, [endMs, client.endMs].compactMap { $0 }.min(), client.guest)
+      } else if let proof = who.originalProof {
+        try revoked.list.check(proof, role: role)
       }
       guard !settings.proxies.has(role) else {
         throw InputError("a proxy cannot act on behalf of the proxy role \(role)")
@@ -147,8 +154,16 @@ package struct Authenticator: Sendable {
     return principal
   }
 
-  /// This region's own keys take precedence over shared ones.
   private func check(_ proof: Proof, _ certificate: TLSPeer?, _ guests: GuestIssuers) async throws -> Proven {
+    let proven: Proven = try await verify(proof, certificate, guests)
+    // Another region's role of the same name has tokens of its own.
+    let isIssuedHere: Bool = proven.guest == nil || proven.guest?.region == revoked.region
+    try revoked.list.check(proof, role: isIssuedHere ? proven.role : nil)
+    return proven
+  }
+
+  /// This region's own keys take precedence over shared ones.
+  private func verify(_ proof: Proof, _ certificate: TLSPeer?, _ guests: GuestIssuers) async throws -> Proven {
     func asGuest() throws -> Proven? {
       guard let match = try guests.match(proof, leewaySeconds: settings.tokens.leewaySeconds, nowMs: WallClock.nowMs()),
         let role = match.role

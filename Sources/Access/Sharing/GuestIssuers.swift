@@ -37,6 +37,8 @@ package struct GuestIssuers: Sendable {
   }
 
   private var issuers: [Issuer] = []
+  /// By issuing region. They apply in all namespaces, and also to the keys that the region has lost.
+  package private(set) var revocations: [String: RevocationList] = [:]
   /// The regions whose records could not be parsed, and are therefore not accepted.
   package private(set) var unreadable: Set<String> = []
 
@@ -77,15 +79,14 @@ package struct GuestIssuers: Sendable {
 
   /// Nil unless the proof is a token that one of the regions has signed.
   func match(_ proof: Proof, leewaySeconds: Int, nowMs: Int64) throws -> Match? {
-    guard !issuers.isEmpty, proof.method == "token", let token = try? Token(String(proof.secret.trimmed)) else {
-      return nil
-    }
+    guard !issuers.isEmpty, let token = proof.token else { return nil }
     return try combine { issuer in
       guard issuer.keys.contains(where: token.isSigned) else { return nil }
       var rules: TokenRules = TokenRules()
       (rules.roleClaim, rules.audienceClaim) = (issuer.credentials.roleClaim, issuer.credentials.audienceClaim)
       (rules.audiences, rules.leewaySeconds) = (issuer.credentials.audiences, leewaySeconds)
       let (role, endMs): (String, Int64?) = try rules.checkClaims(of: token, nowMs: nowMs)
+      try revocations[issuer.region]?.check(proof, role: role)
       return try issuer.match(role, endMs: endMs)
     }
   }
@@ -123,6 +124,9 @@ package struct GuestIssuers: Sendable {
 
   private mutating func add(_ credentials: IssuedCredentials, of region: String, for namespace: NamespaceName) throws {
     let known: Int? = issuers.firstIndex { $0.region == region && $0.credentials == credentials }
+    if known == nil, let revoked = credentials.revokedTokens {
+      revocations[region, default: RevocationList()].formUnion(revoked)
+    }
     if known == nil { issuers.append(try Issuer(credentials, of: region)) }
     issuers[known ?? issuers.count - 1].namespaces.insert(namespace)
   }

@@ -57,6 +57,7 @@ enum AdminRoutes {
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
     CredentialRoutes(services: services).register(&routes)
+    RevocationRoutes(services: services).register(&routes)
     ConsoleRoutes(services: services, logger: logger, health: health).register(&routes)
     if let storage = services.sources.storage {
       BookieAdminRoutes(services: BookieAdminServices(sources: storage, logger: logger)).register(&routes)

@@ -37,6 +37,8 @@ public struct AdminSources: Sendable {
   package var peers: PeerSources?
   /// The credentials that namespaces share with other regions.
   package var credentials: CredentialSources?
+  /// The tokens that the region has revoked.
+  package var revocations: (any RevocationAuthority)?
   /// The details, traffic and tests of links.
   package var linkInspection: LinkSources?
   /// The bookies of this process and the region's ledgers (served at `/api/v1`, with their figures in `/metrics`); nil: the

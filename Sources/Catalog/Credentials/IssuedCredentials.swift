@@ -20,6 +20,8 @@ package struct IssuedCredentials: Codable, Hashable, Sendable {
   /// CA certificates and CRLs, as one PEM block each.
   @Defaulted package var authorities: [String] = []
   @Defaulted package var revocations: [String] = []
+  /// Nil if the region has never revoked a token.
+  package var revokedTokens: RevocationList?
   /// The region's `tlsRoleSource`; nil if a certificate is not a role there.
   package var certificateRole: String?
   /// The roles of its superusers, brokers, proxies and links, which other regions must refuse.

@@ -18,13 +18,22 @@ package struct SharedIssuer: Codable, Hashable, Sendable {
   /// Applies the region's report. A key that the same incarnation no longer reports was removed on purpose.
   package func following(_ reported: IssuedCredentials) -> SharedIssuer {
     var earlier: [IssuedCredentials] = lost
+    var reported: IssuedCredentials = reported
+    // The answer may come from a broker that has not seen the latest revocation yet.
+    if current?.incarnation == reported.incarnation, let known = current?.revokedTokens,
+      known.revision > reported.revokedTokens?.revision ?? 0
+    {
+      reported.revokedTokens = known
+    }
     if let current, current.incarnation != reported.incarnation { earlier.append(current) }
     // What the region has restored follows its rotations and revocations again.
     for index in earlier.indices {
       earlier[index].tokenKeys.removeAll(where: reported.tokenKeys.contains)
       earlier[index].authorities.removeAll(where: reported.authorities.contains)
+      earlier[index].revokedTokens = earlier[index].revokedTokens?.subtracting(reported.revokedTokens)
     }
-    return SharedIssuer(current: reported, lost: Array(earlier.filter { !$0.isEmpty }.suffix(Self.maximumLost)))
+    earlier.removeAll { $0.isEmpty && $0.revokedTokens == nil }
+    return SharedIssuer(current: reported, lost: Array(earlier.suffix(Self.maximumLost)))
   }
 
   /// The record for the issuing region itself, which has its current keys in its files; nil if it needs none.

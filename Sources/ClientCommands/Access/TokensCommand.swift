@@ -7,9 +7,12 @@ import Inputs
 /// `meridian tokens`: keys and tokens, in the forms and with the long flags of `pulsar tokens`.
 struct TokensCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "tokens", abstract: "Create and validate authentication tokens.",
+    commandName: "tokens", abstract: "Create, validate and revoke authentication tokens.",
     discussion: "Example: meridian tokens create --secret-key secret.key --subject shop --expiry-time 30d",
-    subcommands: [CreateSecretKey.self, CreateKeyPair.self, Create.self, Show.self, Validate.self])
+    subcommands: [
+      CreateSecretKey.self, CreateKeyPair.self, Create.self, Show.self, Validate.self, Revoke.self, Revocations.self,
+      Unrevoke.self,
+    ])
 
   struct CreateSecretKey: ParsableCommand {
     static let configuration = CommandConfiguration.verb(
@@ -88,18 +91,19 @@ struct TokensCommand: AsyncParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration.verb(
-      "show", "Print a token's contents without validating it.", example: "tokens show -f shop.token")
+      "show", "Print a token's contents and id without validating it.", example: "tokens show -f shop.token")
     @OptionGroup var input: Input
 
     func run() throws {
       let token = try input.token()
-      try JSONOutput.print(["header": token.header, "claims": token.claims])
+      try JSONOutput.print(
+        ["header": .object(token.header), "claims": .object(token.claims), "id": .string(token.id)] as JSONFields)
     }
   }
 
   struct Validate: ParsableCommand {
     static let configuration = CommandConfiguration.verb(
-      "validate", "Check a token's signature and validity period, and print its claims.",
+      "validate", "Check a token's signature and validity period, and print its claims. Revocations are not checked.",
       example: "tokens validate --secret-key secret.key -f shop.token")
     @OptionGroup var input: Input
     @Option(help: "File containing the secret key.") var secretKey: String?

@@ -1,4 +1,6 @@
 import Bytes
+import COpenSSL
+import EventLoops
 import Inputs
 import JSONCoding
 
@@ -18,6 +20,16 @@ package struct Token: Sendable {
     else { throw InputError("the token is not a valid JSON Web Token") }
     (self.header, self.claims, self.signature) = (header, claims, signature)
     signed = Array("\(parts[0]).\(parts[1])".utf8)
+  }
+
+  /// Identifies the header and the claims as they were signed. Anyone can derive a second valid ECDSA signature.
+  package var id: String { Digest.name(of: signed) }
+  package var issuedAtMs: Int64? { claims.milliseconds("iat") }
+  package var expiresAtMs: Int64? { claims.milliseconds("exp") }
+
+  /// Whether any claim has this value. Which one is the role depends on the settings of a region.
+  package func mentions(_ role: String) -> Bool {
+    claims.contains { claims.texts($0.key).first.map(Name.init) == Name(role) }
   }
 
   /// Names the mistakes that would otherwise be reported as an invalid token.
@@ -47,8 +59,17 @@ package struct Token: Sendable {
     return key.verifies(signature, of: signed, algorithm)
   }
 
-  /// The text of a new one.
+  /// The text of a new one. It gets the claims `iat` and `jti`, which revocations refer to.
   package static func make(_ claims: JSONFields, key: TokenKey, algorithm: TokenAlgorithm? = nil) throws -> String {
+    var (claims, random): (JSONFields, [UInt8]) = (claims, Array(repeating: 0, count: 16))
+    guard RAND_bytes(&random, 16) == 1 else { throw InputError("failed to generate a random token id") }
+    claims["iat"] = claims["iat"] ?? .integer(WallClock.nowMs() / 1000)
+    claims["jti"] = claims["jti"] ?? .string(Digest.name(of: random))
+    return try sign(claims, key: key, algorithm: algorithm)
+  }
+
+  /// The text of a token with exactly these claims.
+  package static func sign(_ claims: JSONFields, key: TokenKey, algorithm: TokenAlgorithm? = nil) throws -> String {
     let algorithm = algorithm ?? key.algorithms[0]
     let text =
       try Base64.encodeForURL(JSON.encode(["alg": algorithm.rawValue])) + "." + Base64.encodeForURL(JSON.encode(claims))

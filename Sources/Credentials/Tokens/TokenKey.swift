@@ -64,6 +64,11 @@ package final class TokenKey: @unchecked Sendable {
     return count > 0 ? Base64.encode(UnsafeBufferPointer(start: start, count: count)) : nil
   }
 
+  /// Equal for keys that verify the same tokens. It reveals no more about a secret key than a token does.
+  package var fingerprint: String {
+    Digest.name(of: sharedForm.map { Array($0.utf8) } ?? sign(Array("fingerprint".utf8), algorithms[0]) ?? [])
+  }
+
   deinit { EVP_PKEY_free(handle) }
 
   /// Nil if this key cannot sign so.

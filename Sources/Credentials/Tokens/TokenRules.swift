@@ -18,6 +18,8 @@ package struct TokenRules: Equatable, Sendable {
     return try checkClaims(of: token, nowMs: nowMs)
   }
 
+  package func role(of token: Token) -> String? { token.claims.texts(roleClaim).first }
+
   /// For a token whose signature has been verified.
   package func checkClaims(of token: Token, nowMs: Int64) throws(InputError) -> (role: String, endMs: Int64?) {
     let (claims, leeway) = (token.claims, Int64(leewaySeconds) * 1000)
@@ -32,7 +34,7 @@ package struct TokenRules: Equatable, Sendable {
     else {
       throw InputError("the token was issued for a different audience")
     }
-    guard let role = claims.texts(roleClaim).first, !role.isEmpty else {
+    guard let role = role(of: token), !role.isEmpty else {
       throw InputError("the token has no role in its \(roleClaim) claim")
     }
     return (role, endMs)

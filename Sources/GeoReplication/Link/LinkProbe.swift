@@ -20,9 +20,14 @@ package struct LinkProbe: Sendable {
   }
 
   /// Sends one link message. Does nothing if the other region does not support its kind.
-  package func send(_ message: some LinkMessage) async throws {
-    let endpoint = try await link.currentEndpoint()
-    try await connected(to: endpoint.target.address, endpoint) { try await send(message, over: $0) }
+  package func send(_ message: some LinkMessage) async throws { _ = try await request(message) }
+
+  /// Sends one link message and returns the reply; nil if the other region does not support its kind.
+  package func request<Request: LinkMessage>(_ message: Request) async throws -> Request.Reply? {
+    let endpoint: Link.Endpoint = try await link.currentEndpoint()
+    var reply: Request.Reply?
+    try await connected(to: endpoint.target.address, endpoint) { reply = try await send(message, over: $0) }
+    return reply
   }
 
   /// Connects to every address of the cluster record, and checks that this region is admitted to the namespaces.
@@ -122,11 +127,14 @@ package struct LinkProbe: Sendable {
     try await body(connection)
   }
 
-  private func send<Request: LinkMessage>(_ message: Request, over connection: PulsarConnection) async throws {
+  @discardableResult
+  private func send<Request: LinkMessage>(_ message: Request, over connection: PulsarConnection) async throws -> Request
+    .Reply?
+  {
     let channel = await link.eventLoop.perform { [link] in
       LinkChannel(to: link.remote, over: connection, timeout: link.configuration.connectionTimeout)
     }
-    if channel.capabilities.supports(Request.kind) { _ = try await channel.request(message) }
+    return channel.capabilities.supports(Request.kind) ? try await channel.request(message) : nil
   }
 
   /// Looks up a topic in the namespace, which does not create it. Throws if access is refused.

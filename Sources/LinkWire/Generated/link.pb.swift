@@ -744,6 +744,78 @@ public struct LinkCredentialsReply: Message {
   }
 }
 
+/// Asks whether the receiver still accepts tokens that the sender has revoked. It changes nothing.
+public struct LinkRevocationCheck: Message {
+  /// JSON, as in POST /meridian/v1/revocations.
+  public var revocation: Data { get { _revocation ?? Data() } set { _revocation = newValue } }
+  public var hasRevocation: Bool { _revocation != nil }
+  public mutating func clearRevocation() { _revocation = nil }
+  /// The fingerprints of the sender's token keys and OpenID issuers.
+  public var signers: [String] = []
+  /// Only for relays: a namespace that shares credentials.
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _revocation: Data?
+  private var _namespace: String?
+
+  public var missingField: String? {
+    if _revocation == nil { return "RevocationCheck.revocation" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _revocation = try reader.bytes()
+      case 18: self.signers.append(try reader.string("RevocationCheck.signers"))
+      case 26: _namespace = try reader.string("RevocationCheck.namespace")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(26, _namespace)
+    for value in self.signers.reversed() { writer.string(18, value) }
+    writer.bytes(10, _revocation)
+  }
+}
+
+public struct LinkRevocationCheckReply: Message {
+  /// JSON, as one region in the answer to POST /meridian/v1/revocations/check.
+  public var enforcement: Data { get { _enforcement ?? Data() } set { _enforcement = newValue } }
+  public var hasEnforcement: Bool { _enforcement != nil }
+  public mutating func clearEnforcement() { _enforcement = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _enforcement: Data?
+
+  public var missingField: String? {
+    if _enforcement == nil { return "RevocationCheckReply.enforcement" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _enforcement = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(10, _enforcement)
+  }
+}
+
 /// Asks whether the receiver needs a topic that the sender wants to delete as inactive. Reply: TopicUseReply.
 public struct LinkTopicUse: Message {
   /// A topic or one partition.

@@ -30,7 +30,7 @@ package struct MetadataDump: Sendable {
     presences + [
       RegionKeys.owners, RegionKeys.loads, RegionKeys.settings, "/region/health", "/ledgers/underreplicated/locks/",
       "/ledgers/underreplicated/auditor", ReportStore.peers, ActionRuns.keys, RegionKeys.authorities,
-      DecisionJournal.prefix, ElectorSeat.key, IdlePageRange.root,
+      DecisionJournal.prefix, VerifierReport.prefix, ElectorSeat.key, IdlePageRange.root,
     ]
   /// How far a restored counter jumps: the region has gone on counting since the dump.
   private static let leap: Int64 = 1 << 20

@@ -19,6 +19,7 @@ package final class CredentialExchange: Sendable {
   private let trust: GuestTrust
   private let own: OwnCredentials
   private let store: SharedIssuerStore
+  private let revocations: RevocationStore
   private let policies: PolicyStore
   private let replication: ReplicationService
   private let doorkeeper: Doorkeeper
@@ -27,10 +28,11 @@ package final class CredentialExchange: Sendable {
   private let offered: NIOLockedValueBox<IssuedCredentials?> = NIOLockedValueBox(nil)
 
   package init(
-    _ trust: GuestTrust, own: OwnCredentials, core: BrokerCore, doorkeeper: Doorkeeper, metadata: any MetadataStore,
+    _ trust: GuestTrust, own: OwnCredentials, revoker: TokenRevoker, core: BrokerCore, doorkeeper: Doorkeeper,
+    metadata: any MetadataStore,
     logger: Logger
   ) {
-    (self.trust, self.own, store) = (trust, own, SharedIssuerStore(metadata))
+    (self.trust, self.own, store, revocations) = (trust, own, SharedIssuerStore(metadata), revoker.store)
     (policies, replication, self.doorkeeper, self.logger) = (core.broker.policies, core.replication, doorkeeper, logger)
   }
 
@@ -54,9 +56,15 @@ package final class CredentialExchange: Sendable {
   /// A part that was published once must be kept current.
   private var isInUse: Bool { !trust.records.isEmpty || offered.withLockedValue { $0 != nil } }
 
+  private var revokedTokens: RevocationList? {
+    let list: RevocationList = doorkeeper.revocations
+    return list.revision == 0 ? nil : list
+  }
+
   private func readOwn() async throws -> CredentialOffer {
     let publishes: Bool = isInUse
-    let offer: CredentialOffer = try await own.offer(publishes: publishes)
+    var offer: CredentialOffer = try await own.offer(publishes: publishes)
+    offer.credentials.revokedTokens = revokedTokens
     if publishes { offered.withLockedValue { $0 = offer.credentials } }
     return offer
   }
@@ -94,6 +102,8 @@ package final class CredentialExchange: Sendable {
     let next: SharedIssuer?
     if region == policies.localCluster {
       guard let current = offered.withLockedValue({ $0 }) else { return }
+      // What this region had revoked before it was rebuilt stays revoked, even if it has restored its keys.
+      try await revocations.add(known.lost.flatMap { $0.revokedTokens?.entries ?? [] })
       next = known.following(current).lostOnly
     } else {
       guard let reported = try await ask(region, in: namespace, known: known.current) else { return }
@@ -135,9 +145,10 @@ package final class CredentialExchange: Sendable {
     guard trust.records[namespace]?[sender.region] != nil else {
       throw BrokerError(.notAllowed, "Namespace \(namespace) does not share credentials with region \(sender.region)")
     }
-    guard let current = offered.withLockedValue({ $0 }) else {
+    guard var current = offered.withLockedValue({ $0 }) else {
       throw BrokerError.notReady("This broker has not read its public keys yet")
     }
+    current.revokedTokens = revokedTokens
     let encoded: [UInt8] = try PolicyJSON.encode(current)
     var reply: LinkCredentialsReply = LinkCredentialsReply()
     if request.knownDigest.isEmpty || request.knownDigest != Self.digest(encoded) { reply.credentials = Data(encoded) }

@@ -61,6 +61,10 @@ public struct BookieProcess: Sendable {
           configuration: configuration.autoRecovery, logger: logger)
       }
       parts.add("auto-recovery") { [autoRecovery] in await autoRecovery?.shutdown() }
+      try await RevocationStore(metadata, doorkeeper, region: nil, logger: logger).start(in: parts, on: group.next())
+      VerifierReport.publish(
+        doorkeeper, as: .bookie(configuration.bookie.bookieID), in: metadata, parts: parts, on: group.next(),
+        logger: logger)
       let admin = try await startAdmin(configuration, doorkeeper, bookie, ledgers, autoRecovery, group, logger)
       parts.add("the admin API") { await admin?.shutdown() }
       let certificates = CertificateWatch(

@@ -139,8 +139,11 @@ struct BrokerRole: Sendable {
     let issued: OwnCredentials = OwnCredentials(
       configuration, tls: tls, incarnation: replication.incarnation, doorkeeper: doorkeeper, peerTrust: peerTrust,
       metadata: metadata)
+    let revoker: TokenRevoker = try await TokenRevoker(
+      core, named: name, guests: guests, metadata: metadata, in: parts, on: group.next(), logger: logger)
+    sources.revocations = revoker
     sources.credentials = try await CredentialExchange(
-      guests, own: issued, core: core, doorkeeper: doorkeeper, metadata: metadata, logger: logger
+      guests, own: issued, revoker: revoker, core: core, doorkeeper: doorkeeper, metadata: metadata, logger: logger
     ).start(broker, in: parts, group: group)
     sources.health = { try broker.ownership?.requireSession() }
     sources.metrics.append { LinkMetrics.samples(await lag.ownLinks(), cluster: configuration.clusterName) }

@@ -56,8 +56,13 @@ final class AdminHost: @unchecked Sendable {
     let own: OwnCredentials = OwnCredentials(
       settings, tls: trust.brokerTLS, incarnation: core.replication.incarnation, doorkeeper: doorkeeper,
       peerTrust: trust, metadata: metadata)
+    let guests: GuestTrust = GuestTrust(metadata, logger: logger)
+    let revoker: TokenRevoker = try await TokenRevoker(
+      core, named: metadata.machine.name, guests: guests, metadata: metadata, in: parts,
+      on: metadata.machine.process.next(), logger: logger)
+    sources.revocations = revoker
     sources.credentials = try await CredentialExchange(
-      GuestTrust(metadata, logger: logger), own: own, core: core, doorkeeper: doorkeeper, metadata: metadata,
+      guests, own: own, revoker: revoker, core: core, doorkeeper: doorkeeper, metadata: metadata,
       logger: logger
     ).start(core.broker, in: parts, group: metadata.machine.process)
   }
