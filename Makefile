@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -48,6 +48,9 @@ test-tsan: setup ## Run a selection of the interoperability tests, or the pytest
 test-compose: ## Bring up two regions with Docker Compose and verify replication with pulsar-client, or run the pytest files in TESTS
 	@scripts/test-compose.sh $(TESTS)
 
+chart-files: ## Copy the alert rules and dashboards into the Helm chart, which must work outside a checkout
+	cp docker/observability/prometheus/alerts.yml docker/observability/grafana/dashboards/*.json charts/meridian/files
+
 test-chart: ## Lint and render the Helm chart
 	@scripts/test-kubernetes.sh chart
 
@@ -79,6 +82,7 @@ drills: build ## Run the drills of manual and automatic failover; PULSAR_HOME ad
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -rP -n $(DRILL_WORKERS) --dist load Tests/Interop/test_auto_failover_{drills,sickness}.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q Tests/Interop/test_transactions_drills.py
 	@$(MEASURE) -m pytest -q Tests/Soak/test_lost_parts.py
+	@scripts/test-kubernetes.sh drills
 
 order: build ## Same as build; kept for scripts that call it
 

@@ -31,7 +31,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(text)
 
-    do_GET = do_POST = do_PUT = do_PATCH = handle_any
+    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = handle_any
 
     def log_message(self, *_):
         pass
@@ -40,7 +40,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class API(http.server.ThreadingHTTPServer):
     def __init__(self, directory):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.directory, self.objects, self.failures = directory, {}, []
+        self.directory, self.objects, self.failures, self.deleted = directory, {}, [], []
         run("certs", "create-ca", "--dir", directory)
         run("certs", "issue", "api", "--dir", directory)
         (directory / "token").write_text("pod")
@@ -50,15 +50,22 @@ class API(http.server.ThreadingHTTPServer):
         self.socket = context.wrap_socket(self.socket, server_side=True)
 
     def answer(self, method, path, body):
+        path, _, query = path.partition("?")
         key = path.removeprefix("/api/v1/").removeprefix("/apis/apps/v1/").removeprefix("namespaces/ns/")
         if method == "GET":
             return (200, self.objects[key]) if key in self.objects else (404, {"reason": "NotFound"})
         if self.failures:
             return self.failures.pop(0), {"message": "not now"}
+        if query == "dryRun=All":
+            return 200, {}
+        if method == "DELETE":
+            self.deleted.append(key)
+            return 200, self.objects.pop(key, {})
         if method == "PATCH":
             if key not in self.objects:
                 return 404, {"reason": "NotFound"}
-            self.objects[key]["metadata"] |= body["metadata"]
+            for part in body:
+                self.objects[key][part] |= body[part]
             return 200, self.objects[key]
         if method == "POST":
             key += "/" + body["metadata"]["name"]
@@ -71,6 +78,8 @@ class API(http.server.ThreadingHTTPServer):
 
     def cli(self, *arguments, code=0):
         place = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(self.server_port)}
+        # The commands that `roll` starts find no region here.
+        place["MERIDIAN_ADMIN_URL"] = f"http://127.0.0.1:{self.server_port}"
         return run("kubernetes", *arguments, "--service-account", self.directory, code=code, **place)
 
     def secrets(self, *arguments, code=0):
@@ -236,3 +245,82 @@ def test_bookies_are_emptied_before_they_leave_and_can_return(api, tmp_path):
         scale(4, "--finish", address=address)
         eventually(lambda: states()["bookie-3"] == "writable", within=60)
         assert api.state == {"bookies": "4"}
+
+
+def deploy(api, **states):
+    """A release whose pods are current and ready, except those in `states`, as in etcd_0="old crashing"."""
+    pods = []
+    for kind in ("etcd", "bookie", "broker"):
+        status = {"observedGeneration": 1, "updateRevision": "new", "availableReplicas": 3}
+        metadata = {"name": f"p-{kind}", "generation": 1}
+        api.objects[f"statefulsets/p-{kind}"] = {"metadata": metadata, "spec": {"replicas": 3}, "status": status}
+        for number in range(3):
+            state = states.get(f"{kind}_{number}", "")
+            labels = {"controller-revision-hash": "old" if "old" in state else "new"}
+            metadata = {"name": f"p-{kind}-{number}", "generateName": f"p-{kind}-", "labels": labels}
+            if "leaving" in state:
+                metadata["deletionTimestamp"] = "2026-01-01T00:00:00Z"
+            ready = {"type": "Ready", "status": str("crashing" not in state and "unready" not in state)}
+            started = {"started": "crashing" not in state}
+            pods.append({"metadata": metadata, "status": {"conditions": [ready], "containerStatuses": [started]}})
+    api.objects["pods"] = {"metadata": {}, "items": pods}
+    api.objects["deployments/p-proxy"] = {"metadata": {}, "spec": {"replicas": 0}}
+
+
+@pytest.mark.parametrize(
+    ("states", "reason", "deleted"),
+    [
+        (("old", "old", ""), "ok-to-stop p-etcd-1", []),
+        (("old unready", "old", "old"), "ok-to-stop p-etcd-0", []),
+        (("old crashing", "old", "crashing"), "p-etcd-0 is down", ["pods/p-etcd-0"]),
+        (("crashing", "old", "old"), "p-etcd-0 is not ready", []),
+        (("old", "old", "old leaving"), "being deleted", []),
+    ],
+    ids=str,
+)
+def test_without_an_answer_from_the_region_only_a_pod_that_is_down_is_replaced(api, states, reason, deleted):
+    deploy(api, **{f"etcd_{number}": state for number, state in enumerate(states)})
+    assert reason in api.cli("await", "--prefix=p", "--patience=0s", code=1)
+    api.cli("roll", "--prefix=p", "--once")
+    assert api.deleted == deleted
+
+
+def test_only_a_stopped_region_may_form_a_new_etcd_cluster(api):
+    deploy(api)
+    api.cli("roll", "--prefix=p", "--once")
+    assert "needs a stopped region" in api.cli("await", "--prefix=p", "--restore", code=1)
+    for kind in ("bookie", "broker"):
+        api.objects[f"statefulsets/p-{kind}"]["spec"]["replicas"] = 0
+    api.cli("await", "--prefix=p", "--restore", "--patience=0s", code=1)
+    assert api.state == {"etcdClusterState": "existing"}
+    del api.objects["pods"]["items"][3:]
+    api.cli("await", "--prefix=p", "--restore")
+    api.cli("roll", "--prefix=p", "--once")
+    assert api.state == {}
+
+
+def test_a_pinned_value_keeps_its_note(api):
+    for value, code in [("3", 0), ("3; note", 0), ("3", 0), ("5; note", 1)]:
+        api.cli("pin", "--config-map=p-state", f"members={value}", code=code)
+    assert api.state == {"members": "3; note"}
+
+
+def test_volumes_only_grow(api):
+    def claim(size):
+        return {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": size}}}}
+
+    api.objects["statefulsets/b"] = {"metadata": {"uid": "1"}, "spec": {"volumeClaimTemplates": [claim("1536Mi")]}}
+    claims = {"persistentvolumeclaims/data-b-0": claim("1536Mi"), "persistentvolumeclaims/data-b-1": claim("3G")}
+    api.objects |= claims
+    before = copy.deepcopy(api.objects)
+    api.cli("volumes", "b/data/3/1.5Gi/")
+    api.cli("volumes", "b/data/3/2Gi/", "--dry-run")
+    assert "cannot shrink" in api.cli("volumes", "b/data/3/1536M/", code=1)
+    assert "storage class" in api.cli("volumes", "b/data/3/2Gi/fast", code=1)
+    for size in ("", "Gi", "1.2.3Gi", "-2Gi", "2GB"):
+        assert "invalid volume" in api.cli("volumes", f"b/data/3/{size}/", code=64)
+    api.failures = [403]
+    assert "--cascade=orphan" in api.cli("volumes", "b/data/3/2Gi/", code=1)
+    assert api.objects == before
+    api.cli("volumes", "b/data/3/2Gi/")
+    assert list(claims.values()) == [claim("2Gi"), claim("3G")] and api.deleted == ["statefulsets/b"]

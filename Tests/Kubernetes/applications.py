@@ -15,10 +15,10 @@ NAMESPACE, RATE = "acme/orders", 20
 class Numbers:
     """drill_application.py, with the settings that `failover client-config` prints."""
 
-    def __init__(self, directory, setup):
+    def __init__(self, directory, setup, name="python"):
         self._token, self._trust = (directory / "shop.token").read_text().strip(), directory / setup["trustFile"]
         options = {"namespace": NAMESPACE, "rate": RATE, "setup": setup}
-        self._application = Application("python", directory, setup["serviceUrl"], self._token, **options)
+        self._application = Application(name, directory, setup["serviceUrl"], self._token, **options)
 
     def await_progress(self):
         if not self._application.numbers("stopped"):
@@ -29,6 +29,9 @@ class Numbers:
         self._application.stop_publishing()
         self._application.await_all(self._application.numbers("sent"), *SUBSCRIPTIONS, within=TIMEOUT)
         assert not self._application.numbers("failed")
+
+    def pauses(self, since):
+        return self._application.pauses(since)
 
     def check_stored(self, region):
         """The region, which must be active, has each number once."""

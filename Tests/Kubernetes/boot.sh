@@ -7,7 +7,13 @@ if [ $$ -ne 1 ] || [ -z "${NODE_DIR:-}" ]; then
 fi
 trap 'exit 143' TERM
 here=$(dirname "$(realpath "$0")")
-address=10.200.0.1 pods=10.200.0.0/24 services=10.201.0.0/24 balancers=10.202.0
+# The networks are prefixes, to which the last number of an address is appended.
+if [ "${NODE_IPV6:-0}" = 1 ]; then
+  pods=fd00:200:: services=fd00:201:: balancers=fd00:202:: bits=112 anywhere=::/0 host="[${pods}1]"
+else
+  pods=10.200.0. services=10.201.0. balancers=10.202.0. bits=24 anywhere=0.0.0.0/0 host=${pods}1
+fi
+address=${pods}1
 socket=/run/node/containerd.sock
 
 start() { "$@" >"$NODE_DIR/logs/${1##*/}.log" 2>&1 & }
@@ -64,11 +70,13 @@ isolate() {
   hostname node
   echo "$address node" >>/etc/hosts
   ip link set lo up
+  # An IPv6 address would be unusable until its check for duplicates ends. The setting belongs to this network namespace.
+  if [ "${NODE_IPV6:-0}" = 1 ]; then echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad; fi
   ip link add pods type bridge
   # Without an address of its own, a bridge takes that of a pod, and changes it when the pod is deleted.
   ip link set pods address 02:00:00:00:00:01 up
-  ip address add $address/24 dev pods
-  for network in $services $balancers.0/24; do ip route add "$network" dev pods; done
+  ip address add $address/$bits dev pods
+  for network in $services $balancers; do ip route add "${network}0/$bits" dev pods; done
 }
 
 start_runtime() {
@@ -76,7 +84,7 @@ start_runtime() {
   cat >cni/pods.conflist <<END
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [{
   "type": "bridge", "bridge": "pods", "isGateway": true, "hairpinMode": true,
-  "ipam": {"type": "host-local", "subnet": "$pods", "gateway": "$address", "routes": [{"dst": "0.0.0.0/0"}]}}]}
+  "ipam": {"type": "host-local", "subnet": "${pods}0/$bits", "gateway": "$address", "routes": [{"dst": "$anywhere"}]}}]}
 END
   cat >containerd.toml <<END
 version = 2
@@ -102,7 +110,7 @@ start_control_plane() {
   echo "$token,admin,admin,system:masters" >tokens.csv
   openssl ecparam -genkey -name prime256v1 -noout -out accounts.key
   start etcd --data-dir etcd --listen-client-urls $etcd --advertise-client-urls $etcd
-  start kube-apiserver --etcd-servers $etcd --advertise-address $address --cert-dir certs --service-cluster-ip-range $services \
+  start kube-apiserver --etcd-servers $etcd --advertise-address $address --cert-dir certs --service-cluster-ip-range ${services}0/$bits \
     --token-auth-file tokens.csv --authorization-mode RBAC --kubelet-preferred-address-types InternalIP \
     --service-account-issuer https://kubernetes.default.svc --service-account-{,signing-}key-file=accounts.key
   (umask 077 && cat >"$KUBECONFIG") <<END
@@ -110,7 +118,7 @@ apiVersion: v1
 kind: Config
 current-context: node
 contexts: [{name: node, context: {cluster: node, user: admin}}]
-clusters: [{name: node, cluster: {server: "https://$address:6443", certificate-authority: "$NODE_DIR/certs/apiserver.crt"}}]
+clusters: [{name: node, cluster: {server: "https://$host:6443", certificate-authority: "$NODE_DIR/certs/apiserver.crt"}}]
 users: [{name: admin, user: {token: "$token"}}]
 END
   await "the API server" kubectl get --raw /readyz
@@ -131,7 +139,7 @@ podLogsDir: $NODE_DIR/logs/pods
 authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
 clusterDomain: cluster.local
-clusterDNS: [$address]
+clusterDNS: ["$address"]
 resolvConf: ""
 cgroupDriver: cgroupfs
 cgroupsPerQOS: false
@@ -197,7 +205,7 @@ load_balancer() {
     while read -r namespace name type assigned; do
       if [ "$type" != LoadBalancer ] || [ -n "$assigned" ]; then continue; fi
       if [ -z "${addresses[$namespace]:-}" ]; then
-        addresses[$namespace]=$balancers.$((${#addresses[@]} + 1))
+        addresses[$namespace]=$balancers$((${#addresses[@]} + 1))
         echo "${addresses[$namespace]} ${namespace#meridian-}.example.com" >>/etc/hosts
       fi
       kubectl patch service "$name" --namespace "$namespace" --subresource status \
@@ -222,7 +230,7 @@ start_node
 start load_balancer
 volumes | kubectl create --filename - >/dev/null
 await "the node" kubectl wait --for condition=Ready node/node --timeout 5s
-await "the service network" bash -c "nft list ruleset | grep ${services%.*}.1"
+await "the service network" bash -c "nft list ruleset | grep ${services}1"
 await "the default service account" kubectl get serviceaccount default
 touch ready
 popd >/dev/null

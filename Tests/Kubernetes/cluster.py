@@ -14,6 +14,9 @@ from meridian import eventually
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/guides/kubernetes.md"
+(FUNCTIONS,) = re.findall(r"```sh functions\n(.*?)```", PAGE.read_text(), re.S)
+SMALL = {"resources": {"requests": {"cpu": "10m", "memory": "64Mi"}}}
+ROLES = ("etcd", "bookie", "broker", "proxy", "standalone", "witness")
 TIMEOUT = 300
 BEGUN = time.monotonic()
 
@@ -58,11 +61,12 @@ class Shell:
     def until(self, script):
         return eventually(lambda: [self.run(script)], TIMEOUT, 1, script)[0]
 
-    def follow(self, name, regions="us eu"):
+    def follow(self, name, regions="us eu", page=PAGE):
         """Runs the page's block `sh NAME` as it is written, and shows its output."""
-        (block,) = re.findall(rf"```sh {name}\n(.*?)```", PAGE.read_text(), re.S)
+        (block,) = re.findall(rf"```sh {name}\n(.*?)```", page.read_text(), re.S)
         say(f"the page's block `{name}`")
-        code = self.attempt(block.replace("in us eu;", f"in {regions};"), stderr=subprocess.STDOUT).returncode
+        script = FUNCTIONS + block.replace("in us eu;", f"in {regions};")
+        code = self.attempt(script, stderr=subprocess.STDOUT).returncode
         assert code == 0, f"the block `{name}` exited with {code}:\n{block}"
 
     def add_values(self, file, values):
@@ -75,17 +79,34 @@ class Release:
     """The release `meridian` of a region."""
 
     def __init__(self, shell, region):
-        self._shell, self.region, self.namespace = shell, region, f"meridian-{region}"
+        self.shell, self.region, self.namespace = shell, region, f"meridian-{region}"
 
     def kubectl(self, line):
-        return self._shell.run(f"kubectl -n {self.namespace} {line}")
+        return self.shell.run(f"kubectl -n {self.namespace} {line}")
 
     def helm(self, action, options=""):
         files = f"-f common.yaml -f {self.region}.yaml"
-        self._shell.run(f"helm {action} meridian charts/meridian -n {self.namespace} {files} --wait {options}")
+        self.shell.run(
+            f"helm {action} meridian charts/meridian -n {self.namespace} {files} --wait --timeout 9m {options}"
+        )
+
+    def refusal(self, options, job):
+        """Returns the log of the hook that refuses an upgrade."""
+        pods = self.pods()
+        files = f"-f common.yaml -f {self.region}.yaml"
+        result = self.shell.attempt(f"helm upgrade meridian charts/meridian -n {self.namespace} {files} {options}")
+        assert result.returncode != 0 and not self.replaced_since(pods), result
+        return self.job_log(job)
+
+    def job_log(self, job):
+        return self.kubectl(f"logs job/meridian-{job} --all-containers --ignore-errors")
+
+    def tools(self, line):
+        """Runs `meridian` in the tools pod."""
+        return self.kubectl(f"exec deploy/meridian-tools -- meridian {line.removeprefix('meridian ')}")
 
     def test(self):
-        self._shell.run(f"helm test meridian -n {self.namespace}")
+        self.shell.run(f"helm test meridian -n {self.namespace}")
 
     def items(self, kind):
         return json.loads(self.kubectl(f"get {kind} -o json"))["items"]

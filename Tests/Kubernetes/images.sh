@@ -2,6 +2,7 @@
 # images.sh BINARY DIRECTORY: writes an archive of images to standard output, for `ctr images import`. It needs no Docker.
 #
 #   localhost/meridian:test   the layout, user and entry point of docker/Dockerfile, with etcd
+#   localhost/meridian:0.3.0  the same with the binary MERIDIAN_0_3_0, if that is set
 #   localhost/pause:test      the process that holds the namespaces of a pod
 #
 # Programs come from the host, and only from packages that debian:slim has too, so that the chart cannot depend on others.
@@ -20,7 +21,7 @@ system_layer() {
   mkdir -p "$root"/{etc,usr/{bin,sbin,lib,lib64,local/bin}}
   for name in bin sbin lib lib64; do ln -s "usr/$name" "$root/$name"; done
   mapfile -t programs < <(dpkg -L bash dash coreutils diffutils findutils grep hostname sed | grep -E '^(/usr)?/bin/.')
-  programs+=(/usr/bin/{awk,etcd,flock,getent,openssl})
+  programs+=(/usr/bin/{awk,etcd,flock,getent,openssl} "$KUBERNETES_DIR/etcd-3.5")
   cp --dereference "${programs[@]}" "$root/usr/bin"
   libraries "${programs[@]}" "$binary" | xargs tar --create --dereference --hard-dereference --absolute-names |
     tar --extract --keep-directory-symlink --directory "$root" 2>/dev/null
@@ -40,8 +41,8 @@ meridian_layer() {
   done
 }
 
-describe() { # name, configuration, layers...: writes NAME.json, and prints the image's entry of the manifest
-  local name=$1 configuration=$2 digests="" files=""
+describe() { # name:tag, configuration, layers...: writes NAME.json, and prints the image's entry of the manifest
+  local image=$1 name=${1/:/-} configuration=$2 digests="" files=""
   shift 2
   for layer in "$@"; do
     if [ ! -f "$layer.tar" ]; then tar --create --numeric-owner --file "$layer.tar" --directory "$layer" .; fi
@@ -51,7 +52,7 @@ describe() { # name, configuration, layers...: writes NAME.json, and prints the 
 {"os": "linux", "architecture": "$(dpkg --print-architecture)", "config": {$configuration},
  "rootfs": {"type": "layers", "diff_ids": [${digests#,}]}}
 END
-  echo "{\"RepoTags\": [\"localhost/$name:test\"], \"Config\": \"$name.json\", \"Layers\": [${files#,}]}"
+  echo "{\"RepoTags\": [\"localhost/$image\"], \"Config\": \"$name.json\", \"Layers\": [${files#,}]}"
 }
 
 mkdir "$work"
@@ -59,11 +60,16 @@ cd "$work"
 work=$PWD
 system_layer
 meridian_layer
-pause=$(describe pause '"User": "65535:65535", "Entrypoint": ["/usr/bin/sleep", "infinity"]' system)
-meridian=$(describe meridian '"User": "'"$user"'", "WorkingDir": "/data", "Volumes": {"/data": {}},
+pause=$(describe pause:test '"User": "65535:65535", "Entrypoint": ["/usr/bin/sleep", "infinity"]' system)
+configuration='"User": "'"$user"'", "WorkingDir": "/data", "Volumes": {"/data": {}},
   "Env": ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "MERIDIAN_DATA=/data",
     "MERIDIAN_SETTINGS_FROM_ENV=true"],
-  "Entrypoint": ["/opt/meridian/entrypoint.sh"], "Cmd": ["standalone"]' system meridian)
-echo "[$pause, $meridian]" >manifest.json
+  "Entrypoint": ["/opt/meridian/entrypoint.sh"], "Cmd": ["standalone"]'
+images="$pause, $(describe meridian:test "$configuration" system meridian)"
+if [ -n "${MERIDIAN_0_3_0:-}" ]; then
+  install -D "$MERIDIAN_0_3_0" earlier/opt/meridian/meridian
+  images+=", $(describe meridian:0.3.0 "$configuration" system meridian earlier)"
+fi
+echo "[$images]" >manifest.json
 tar --create ./*.json ./*.tar --transform 's,^\./,,'
 rm -r "$work"

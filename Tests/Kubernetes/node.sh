@@ -94,6 +94,7 @@ run() {
   local binary
   binary=$(realpath -m "${MERIDIAN_BIN:-$here/../../.build/release/meridian}")
   [ -x "$binary" ] || fail "no binary at $binary: run make build, or set MERIDIAN_BIN"
+  if [ -n "${MERIDIAN_0_3_0:-}" ]; then MERIDIAN_0_3_0=$(realpath -e "$MERIDIAN_0_3_0"); fi
   for path in "$binary" "$here" "$NODE_DIR"; do
     case $path in /run/* | /var/lib/* | /var/log/*) fail "the node cannot see $path: it has its own /run, /var/lib and /var/log" ;; esac
   done

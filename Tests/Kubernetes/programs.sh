@@ -41,6 +41,7 @@ case ${1:-} in
     from_conda kubelet kubernetes-{server,node,client}=$kubernetes kubernetes-helm coredns
     from_debian usr/bin/containerd containerd runc containernetworking-plugins
     from_debian usr/sbin/nft nftables libnftables1 libnftnl11 libmnl0 libxtables12 libjansson4 libedit2
+    [ -x "$directory/etcd-3.5" ] || "$(dirname "$0")/../../docker/fetch-etcd.sh" "$directory/etcd-3.5"
     ;;
   *)
     echo "programs.sh: invalid argument \"${1:-}\": expected helm or node" >&2

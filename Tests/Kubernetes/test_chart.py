@@ -11,6 +11,7 @@ import yaml
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "charts/meridian"
 DEFAULTS = yaml.safe_load((CHART / "values.yaml").read_text())
+VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
 MONITORING = {name: {"enabled": True} for name in DEFAULTS["monitoring"]}
 VARIANTS = {
     "cluster": {},
@@ -44,7 +45,7 @@ def servers(objects):
     return {
         item["metadata"]["labels"]["app.kubernetes.io/component"]: item["spec"]["template"]
         for item in objects
-        if item["kind"] in ("StatefulSet", "Deployment")
+        if item["kind"] in ("StatefulSet", "Deployment") and item["metadata"]["name"] != "meridian-tools"
     }
 
 
@@ -117,6 +118,11 @@ def test_every_container_is_confined_and_has_requests(values):
         ("cluster", {"proxy": {"replicas": 3}}, set()),
         ("cluster", {"monitoring": {"dashboards": {"enabled": True}}}, set()),
         ("cluster", {"image": {"tag": "next"}}, SERVERS),
+        ("cluster", {"image": {"tag": "0.3.0"}, "toolsImage": {"tag": VERSION}}, SERVERS - {"etcd"}),
+        ("cluster", {"etcd": {"upgrade": True}}, {"etcd"}),
+        ("cluster", {"etcd": {"restore": True}}, set()),
+        ("cluster", {"bookie": {"storage": {"size": "200Gi"}}}, set()),
+        ("cluster", {"enabled": True}, set()),
         ("standalone", {"standalone": {"settings": {"maxProducersPerTopic": 5}}}, {"standalone"}),
         ("witness", {"witness": {"settings": {"logLevel": "debug"}}}, {"witness"}),
     ],
@@ -142,6 +148,54 @@ def test_settings_keep_their_spelling():
     ]
     expected = {"maxMessageSize=104857600", "brokerDeduplicationEnabled=false", "superUserRoles=admin,broker"}
     assert expected <= set(text.splitlines())
+
+
+@pytest.mark.parametrize("roles", ["admin, ops", ["ops"]], ids=str)
+def test_further_superusers_are_added_to_those_of_the_chart(roles):
+    assert " superUserRoles=admin,broker,ops\n" in template({"broker": {"settings": {"superUserRoles": roles}}}).stdout
+
+
+@pytest.mark.parametrize("mode", ["cluster", "standalone", "witness"])
+def test_only_etcd_is_given_an_ipv4_address_to_listen_on(mode):
+    """For etcd, that address means both families."""
+    text = template({"mode": mode}).stdout
+    assert "bindAddress=::" in text
+    assert not [line for line in text.splitlines() if "0.0.0.0" in line and "--listen-" not in line]
+
+
+def test_a_restore_stops_all_clients_of_etcd():
+    objects = [item for item in render({"etcd": {"restore": True}}) if item["kind"] in ("StatefulSet", "Deployment")]
+    running = {item["metadata"]["name"] for item in objects if item["spec"]["replicas"]}
+    assert running == {"meridian-etcd", "meridian-tools"}
+
+
+@pytest.mark.parametrize(("tag", "prefix"), [("v3.5.21", "ETCD_EXPERIMENTAL"), ("3.6.4-0", "ETCD")])
+def test_another_etcd_image_runs_without_meridian(tag, prefix):
+    (etcd,) = servers(render({"etcd": {"image": {"repository": "etcd", "tag": tag}}}))["etcd"]["spec"]["containers"]
+    assert etcd["command"] == ["etcd"] and all("=" in argument for argument in etcd["args"])
+    names = {variable["name"] for variable in etcd["env"]}
+    assert names == {"POD_NAME", "ETCD_INITIAL_CLUSTER_STATE", f"{prefix}_PEER_SKIP_CLIENT_SAN_VERIFICATION"}
+
+
+@pytest.mark.parametrize("variant", ["cluster", "external etcd"])
+def test_the_tools_pod_has_exactly_the_files_of_its_variables(variant):
+    (spec,) = [spec for spec in pod_specs(render(VARIANTS[variant])) if spec["containers"][0]["name"] == "tools"]
+    sources = spec["volumes"][0]["projected"]["sources"]
+    files = {item["path"] for source in sources for item in source["secret"]["items"]}
+    assert len(files) == 5 and files == set(re.findall(r'/certs/([^"]+)', json.dumps(spec["containers"][0]["env"])))
+
+
+def test_the_values_of_the_previous_chart_are_enough():
+    """`helm upgrade --reuse-values` does not add the defaults of new values."""
+    absent = dict.fromkeys(["toolsImage", "bindAddress"]) | {"etcd": {"upgrade": None, "restore": None}}
+    assert render(absent) == render({})
+
+
+def test_the_chart_has_its_own_copies_of_the_monitoring_files():
+    assert not [path for path in CHART.rglob("*") if path.is_symlink()]
+    source = ROOT / "docker/observability"
+    wanted = {file.name: file.read_text() for file in [source / "prometheus/alerts.yml", *source.rglob("*.json")]}
+    assert {file.name: file.read_text() for file in (CHART / "files").iterdir()} == wanted, "run make chart-files"
 
 
 def test_existing_secrets_are_mounted():
@@ -177,6 +231,11 @@ def test_monitoring_has_the_alerts_and_dashboards_of_compose():
         ({"broker": {"settings": {"clusterName": "eu"}}}, "clusterName"),
         ({"existingSecrets": {"brokerTLS": "own"}}, "proxyTLS"),
         ({"service": {"ports": {"pulsar": 8443}}}, "service.ports"),
+        ({"image": {"tag": "0.3.0"}}, "toolsImage.tag"),
+        ({"toolsImage": {"repository": "tools"}}, "toolsImage"),
+        ({"etcd": {"upgrade": True, "image": {"repository": "etcd", "tag": "v3.6.0"}}}, "etcd.upgrade"),
+        ({"mode": "standalone", "etcd": {"restore": True}}, "etcd.restore"),
+        ({"broker": {"env": [{"name": "PULSAR_PREFIX_superUserRoles", "value": "admin,ops"}]}}, "role broker"),
     ],
     ids=str,
 )
@@ -187,5 +246,5 @@ def test_wrong_values_are_refused_by_name(values, named):
 
 def test_the_node_test_runs_every_block_of_the_page():
     blocks = re.findall(r"```sh (\w+)\n", (ROOT / "docs/guides/kubernetes.md").read_text())
-    followed = re.findall(r'follow\("(\w+)"', (ROOT / "Tests/Kubernetes/test_node.py").read_text())
-    assert blocks and set(blocks) == set(followed)
+    tests = "".join(file.read_text() for file in (ROOT / "Tests/Kubernetes").glob("test_*.py"))
+    assert blocks and set(blocks) <= {"functions", *re.findall(r'follow\("(\w+)"', tests)}

@@ -5,27 +5,7 @@ import contextlib
 import pytest
 
 from applications import NAMESPACE, Applications
-from cluster import Release, Shell, describe, say
-
-SMALL = {"resources": {"requests": {"cpu": "10m", "memory": "64Mi"}}}
-ROLES = ("etcd", "bookie", "broker", "proxy", "standalone", "witness")
-
-
-@pytest.fixture(scope="module")
-def shell():
-    return Shell()
-
-
-@pytest.fixture(scope="module", autouse=True)
-def report_failure(request, shell):
-    yield
-    if request.session.testsfailed:
-        print(describe(shell), f"\nThe applications' logs are in {shell.directory}.")
-
-
-@pytest.fixture(autouse=True)
-def new_line():
-    print()
+from cluster import ROLES, SMALL, Release, say
 
 
 @pytest.fixture(scope="module")

@@ -17,7 +17,16 @@ image:
   tag: ""
   digest: ""
   pullPolicy: IfNotPresent
+# The image of etcd, the jobs and the tools pod, if it has a tag or digest. It lets `image` return to an earlier release.
+toolsImage:
+  # Defaults to image.repository.
+  repository: ""
+  tag: ""
+  digest: ""
 imagePullSecrets: []
+
+# "::" listens on IPv6 and IPv4, and "0.0.0.0" on IPv4 only. Meridian 0.3.0 needs the latter on a kernel without IPv6.
+bindAddress: "::"
 
 # The prefix of every object's name, by default RELEASE-meridian. Volumes and Secrets are found by name, so keep it unchanged.
 fullnameOverride: ""
@@ -53,12 +62,18 @@ service:
 # ConfigMaps that they refer to must exist before the release.
 #
 # `settings` accepts the keys of docs/reference/configuration.md. To keep a value in a Secret, set the variable PULSAR_PREFIX_key
-# in `env`. An empty storageClass selects the default class, and "-" a volume without a class.
+# in `env`. An empty storageClass selects the default class, and "-" a volume without a class. superUserRoles and observerRoles
+# add to the roles of the chart.
 
 etcd:
   # 1, 3 or 5. The number cannot change.
   replicas: 3
-  # Defaults to Meridian's image, which contains etcd. With an image of its own, etcd keeps running when Meridian is upgraded.
+  # Move members that run etcd 3.4 to 3.5, which new regions use. Each copies its data first. This cannot be undone.
+  upgrade: false
+  # Stop the bookies, brokers and proxies, and let empty members form a new cluster, into which you restore a backup.
+  restore: false
+  # Defaults to Meridian's image, which contains etcd. With another image, a member that lost its volume rejoins only after
+  # `meridian etcd replace POD`. From etcd 3.6, set a tag that begins with the version, even with a digest.
   image:
     repository: ""
     tag: ""
@@ -137,7 +152,7 @@ witness:
     requests: { cpu: 100m, memory: 128Mi }
     limits: { memory: 512Mi }
 
-# The hooks, the renewal of certificates, and `helm test`.
+# The hooks, the renewal of certificates, `helm test`, and the tools pod, whose memory must hold a backup of the metadata.
 jobs:
   renewalSchedule: "17 3 * * *"
   # The time limit for decommissioning bookies. Give `helm upgrade` a --timeout that is long enough too.
@@ -148,7 +163,7 @@ jobs:
   tolerations: []
   resources:
     requests: { cpu: 50m, memory: 64Mi }
-    limits: { memory: 256Mi }
+    limits: { memory: 1Gi }
 
 # The pods of each component are spread over the values of this node label, and over nodes.
 zones:

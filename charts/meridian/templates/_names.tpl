@@ -17,6 +17,10 @@
 {{ .Values.publicAddress | default (include "meridian.serviceHost" .) }}
 {{- end }}
 
+{{- define "meridian.bindAddress" -}}
+{{ .Values.bindAddress | default "::" }}
+{{- end }}
+
 {{- define "meridian.publicURLs" -}}
 {{- $address := include "meridian.publicAddress" . -}}
 pulsar+ssl://{{ $address }}:{{ int .Values.service.ports.pulsar }},https://{{ $address }}:{{ int .Values.service.ports.admin }}

@@ -6,6 +6,9 @@
 {{- $annotations := merge dict ($values.podAnnotations | default dict) }}
 {{- if has (last .) (list "bookie" "broker" "standalone" "witness") }}
   {{- $_ := set $annotations "checksum/settings" (include "meridian.configuration" . | sha256sum) }}
+{{- else if eq (last .) "etcd" }}
+  {{- /* etcd reads its CA file only when it starts. */}}
+  {{- $_ := set $annotations "meridian.io/internal-ca" (($.Values.keys).internalCA | default (list 1) | join ",") }}
 {{- end -}}
 labels:
   {{- merge (include "meridian.selector" . | fromYaml) ($values.podLabels | default dict) | toYaml | nindent 2 }}
@@ -71,10 +74,17 @@ affinity:
 
 {{- define "meridian.container" -}}
 {{- $ := first . }}
-{{- $image := ternary $.Values.etcd.image $.Values.image (and (eq (last .) "etcd") (not (empty $.Values.etcd.image.repository))) -}}
+{{- $image := $.Values.image }}
+{{- $isForeign := and (eq (last .) "etcd") (not (empty $.Values.etcd.image.repository)) }}
+{{- $tools := $.Values.toolsImage | default dict }}
+{{- if $isForeign }}
+  {{- $image = $.Values.etcd.image }}
+{{- else if and (or $tools.tag $tools.digest) (not (has (last .) (list "bookie" "broker" "proxy" "standalone" "witness"))) }}
+  {{- $image = merge dict $tools (pick $image "repository" "pullPolicy") }}
+{{- end -}}
 image: {{ include "meridian.imageReference" (list $image $.Chart.AppVersion) | quote }}
 imagePullPolicy: {{ $image.pullPolicy }}
-command: [{{ ternary "etcd" "meridian" (eq (last .) "etcd") }}]
+command: [{{ ternary "etcd" "meridian" $isForeign }}]
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   {{- toYaml $.Values.securityContext | nindent 2 }}
@@ -147,14 +157,19 @@ readinessProbe:
   failureThreshold: 3
 {{- end }}
 
+{{- define "meridian.replicas" -}}
+{{- $values := (first .).Values }}
+{{- if and $values.etcd.restore (ne (last .) "etcd") }}0{{ else }}{{ (get $values (last .)).replicas | default 1 | int }}{{ end }}
+{{- end }}
+
 {{- define "meridian.statefulSet" -}}
 {{- $ := first . -}}
 serviceName: {{ include "meridian.name" $ }}-{{ last . }}
-replicas: {{ (get $.Values (last .)).replicas | default 1 | int }}
-# Pods start together, as a quorum requires, and a broken one does not keep the others from being replaced. A rolling update
-# still replaces one pod at a time.
+replicas: {{ include "meridian.replicas" . }}
+# Pods start together, as a quorum requires, and a broken one does not keep the others from being replaced.
 podManagementPolicy: Parallel
-updateStrategy: { type: RollingUpdate }
+# In a cluster, the tools pod replaces outdated pods. Kubernetes would stop one while another is down.
+updateStrategy: { type: {{ ternary "OnDelete" "RollingUpdate" (eq $.Values.mode "cluster") }} }
 minReadySeconds: {{ int $.Values.minReadySeconds }}
 persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
 selector:

@@ -11,6 +11,7 @@ maxHttpServerConnections: 512
 
 {{- define "meridian.serverDefaults" -}}
 {{ include "meridian.accessDefaults" . }}
+bindAddress: "{{ include "meridian.bindAddress" . }}"
 authenticationProviders: token,tls
 tokenPublicKey: file:///certs/mesh.public,file:///certs/region.public
 superUserRoles: admin,broker
@@ -58,7 +59,7 @@ fixed:
   ledgerDirectories: /data/ledgers
   bookiePort: 3181
   httpServerEnabled: true
-  httpServerHost: 0.0.0.0
+  httpServerHost: "{{ include "meridian.bindAddress" . }}"
   httpServerPort: 8000
   bookieId:
   advertisedAddress:
@@ -96,7 +97,7 @@ fixed:
   webServicePortTls: 8443
   advertisedAddress: {{ $host }}
   # Other regions use the listener mesh, whose public ports the proxies pass through to this broker.
-  bindAddresses: mesh:pulsar+ssl://0.0.0.0:7651
+  bindAddresses: mesh:pulsar+ssl://{{ include "meridian.bindAddress" . | replace "::" "[::]" }}:7651
   advertisedListeners: "internal:pulsar+ssl://{{ $host }}:6651,\
     mesh:pulsar+ssl://{{ $public }}:{{ add $ports.firstLink .Ordinal }},\
     mesh:https://{{ $public }}:{{ add $ports.firstBrokerAdmin .Ordinal }}"
@@ -149,7 +150,13 @@ fixed:
   {{- if hasKey $chart.fixed $key }}
     {{- fail (printf "%s.settings.%s is set by the chart; remove it, and see values.yaml for the value that controls it" $component $key) }}
   {{- end }}
-  {{- if not (kindIs "invalid" $value) }}{{ $_ := set $settings $key $value }}{{ end }}
+  {{- if kindIs "invalid" $value }}
+  {{- else if and (has $key (list "superUserRoles" "observerRoles")) (hasKey $settings $key) }}
+    {{- /* The brokers, the hooks and Prometheus depend on the chart's own roles. */}}
+    {{- $roles := printf "%s,%s" (get $settings $key) (include "meridian.settingValue" $value | trim) }}
+    {{- $_ := set $settings $key (regexSplit " *, *" $roles -1 | compact | uniq) }}
+  {{- else }}{{ $_ := set $settings $key $value }}
+  {{- end }}
 {{- end }}
 {{- range $key, $value := $chart.fixed }}
   {{- if $value }}{{ $_ := set $settings $key $value }}{{ end }}

@@ -41,7 +41,7 @@ spec:
             - --config={{ ternary "/tmp" "/etc/meridian" $hasRack }}/bookie.conf
             - --bookie-id=$(POD_NAME)
             - --host=$(POD_NAME).{{ include "meridian.podDomain" $this }}
-            - --bind-address=0.0.0.0
+            - "--bind-address={{ include "meridian.bindAddress" . }}"
           {{- include "meridian.environment" $this | nindent 10 }}
           ports:
             - { name: bookie, containerPort: 3181 }

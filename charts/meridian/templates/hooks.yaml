@@ -1,6 +1,7 @@
 {{- /*
 Before anything changes, the hooks run in this order: NAME-secrets refuses changes that the volumes would not survive and creates
-the Secrets, NAME-check-COMPONENT checks the settings, and NAME-prepare decommissions bookies. NAME-finish runs after the change.
+the Secrets, NAME-check-COMPONENT checks the settings, and NAME-prepare decommissions bookies and enlarges volumes. NAME-finish
+runs after the change, and waits for the rolling update.
 The Secrets and the ConfigMap NAME-state are not part of the release, so they are kept with the volumes when it is uninstalled.
 */ -}}
 {{- $name := include "meridian.name" . }}
@@ -13,6 +14,9 @@ The Secrets and the ConfigMap NAME-state are not part of the release, so they ar
   {{- $stateRule = printf "%s\n- { apiGroups: [apps], resources: [statefulsets], verbs: [get, patch], resourceNames: [%s-bookie] }" $stateRule $name }}
 {{- end }}
 {{- $rules := list $stateRule `- { apiGroups: [""], resources: [configmaps], verbs: [create] }` }}
+{{- $storage := include "meridian.storage" . | fromJson }}
+{{- $rules = append $rules (printf `- { apiGroups: [apps], resources: [statefulsets], verbs: [get, delete], resourceNames: %s }` (toJson $storage.sets)) }}
+{{- $rules = append $rules (printf `- { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, patch], resourceNames: %s }` (toJson $storage.claims)) }}
 {{- if $generates }}
   {{- $rules = concat $rules (list (include "meridian.secretsRule" .) `- { apiGroups: [""], resources: [secrets], verbs: [create] }`) }}
 {{- end }}
@@ -43,6 +47,9 @@ spec:
             - mode={{ .Values.mode }}
             {{- if $isCluster }}
             - etcd.replicas={{ ternary (int .Values.etcd.replicas) "external" (empty .Values.etcd.external.url) }}
+              {{- with .Values.etcd }}{{ if and (or .upgrade .restore) (not (or .external.url .image.repository)) -}}
+              ; etcd 3.5 needs chart 0.4.0, so keep the chart and set image.tag and toolsImage.tag
+              {{- end }}{{ end }}
             - bookie.journal.enabled={{ .Values.bookie.journal.enabled }}
             {{- end }}
       {{- if $generates }}
@@ -79,7 +86,9 @@ spec:
       {{- include "meridian.jobPod" (append $this "") | nindent 6 }}
       containers:
         - name: check
-          {{- set (include "meridian.container" $server | fromYaml) "resources" $.Values.jobs.resources | toYaml | nindent 10 }}
+          {{- $container := set (include "meridian.container" $server | fromYaml) "resources" $.Values.jobs.resources }}
+          {{- if and (eq . "etcd") (not $.Values.etcd.image.repository) }}{{ $_ := set $container "command" (list "etcd-3.5") }}{{ end }}
+          {{- toYaml $container | nindent 10 }}
           {{- if eq . "etcd" }}
           # etcd parses its flags before it prints its version.
           args:
@@ -108,10 +117,19 @@ spec:
           {{- end }}
 {{- end }}
 
+{{- /* The commands of each job, in order. Volumes come last: after that step, a StatefulSet may be missing until Helm creates it. */}}
+{{- $volumes := prepend $storage.arguments "volumes" }}
+{{- $jobs := dict "prepare" (list $volumes) }}
 {{- if $isCluster }}
+  {{- $bookies := list "bookies" (printf "--config-map=%s-state" $name) (printf "--prefix=%s-bookie" $name) (printf "--replicas=%d" (int .Values.bookie.replicas)) "--annotate" }}
+  {{- $await := list "await" (printf "--prefix=%s" $name) }}
+  {{- $jobs = dict "prepare" (list (append $volumes "--dry-run") $bookies $volumes) "finish" (list (append $bookies "--finish") $await) }}
+  {{- if .Values.etcd.restore }}{{ $_ := set $jobs "finish" (list (append $await "--restore")) }}{{ end }}
 ---
-{{ include "meridian.account" (list . "finish" $stateRule (include "meridian.hook" (list $after "0"))) }}
-{{- range $step, $events := dict "prepare" $before "finish" $after }}
+{{ include "meridian.account" (list . "finish" (printf "%s\n%s" $stateRule (include "meridian.rolloutRules" .)) (include "meridian.hook" (list $after "0"))) }}
+{{- end }}
+{{- range $step, $commands := $jobs }}
+{{- $events := ternary $after $before (eq $step "finish") }}
 {{- $this := list $ $step }}
 ---
 apiVersion: batch/v1
@@ -128,24 +146,20 @@ spec:
       {{- include "meridian.podMetadata" $this | nindent 6 }}
     spec:
       {{- include "meridian.jobPod" (append $this $step) | nindent 6 }}
-      containers:
-        - name: bookies
+      {{- range $key, $group := dict "initContainers" (initial $commands) "containers" (list (last $commands)) }}
+      {{- if $group }}
+      {{ $key }}:
+        {{- range $group }}
+        - name: {{ if has "--dry-run" . }}check-{{ end }}{{ first . }}
           {{- include "meridian.container" $this | nindent 10 }}
-          args:
-            - kubernetes
-            - bookies
-            - --config-map={{ $name }}-state
-            - --prefix={{ $name }}-bookie
-            - --replicas={{ int $.Values.bookie.replicas }}
-            - --annotate
-            {{- if eq $step "finish" }}
-            - --finish
-            {{- end }}
+          args: {{ toJson (prepend . "kubernetes") }}
           env:
             {{- include "meridian.clientEnvironment" $ | nindent 12 }}
           volumeMounts: [{ name: certs, mountPath: /certs, readOnly: true }]
+        {{- end }}
+      {{- end }}
+      {{- end }}
       volumes:
         - name: certs
           {{- include "meridian.certificates" (list $ "client") | nindent 10 }}
-{{- end }}
 {{- end }}

@@ -37,7 +37,7 @@ spec:
 {{- end }}
 
 {{- if $monitoring.prometheusRule.enabled }}
-{{- $rules := .Files.Get "files/observability/prometheus/alerts.yml" | required "the chart lacks files/observability; use it from a complete checkout" }}
+{{- $rules := .Files.Get "files/alerts.yml" }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -56,7 +56,7 @@ metadata:
   {{- merge (include "meridian.metadata" (list . "dashboards") | fromYaml) (pick $monitoring.dashboards "labels" "annotations") | toYaml | nindent 2 }}
 data:
   {{- /* Grafana's sidecar writes the dashboards of all ConfigMaps into one directory. */}}
-  {{- range $path, $_ := .Files.Glob "files/observability/grafana/dashboards/*.json" }}
+  {{- range $path, $_ := .Files.Glob "files/*.json" }}
   meridian-{{ base $path }}: |
     {{- $.Files.Get $path | trim | nindent 4 }}
   {{- end }}

@@ -7,8 +7,8 @@
 {{- end }}
 {{- /* For each component: its public ports, its metrics port, and the components that may connect to each other port. */}}
 {{- $rules := dict
-  "etcd" (dict "metrics" "metrics" "inside" (dict "client" (list "bookie" "broker" "proxy") "peer" (list "etcd")))
-  "bookie" (dict "metrics" "http" "inside" (dict "bookie" (list "bookie" "broker") "http" (list "broker")))
+  "etcd" (dict "metrics" "metrics" "inside" (dict "client" (list "etcd" "bookie" "broker" "proxy" "tools" "test") "peer" (list "etcd")))
+  "bookie" (dict "metrics" "http" "inside" (dict "bookie" (list "bookie" "broker") "http" (list "broker" "tools")))
   "broker" (dict "metrics" "admin" "inside" (dict "pulsar" (list "broker" "proxy") "admin" (list "broker" "proxy") "link" (list "proxy")))
   "proxy" (dict "public" $proxyPorts "metrics" "admin" "inside" dict)
   "standalone" $single

@@ -6,7 +6,7 @@ kind: Deployment
 metadata:
   {{- include "meridian.metadata" $this | nindent 2 }}
 spec:
-  replicas: {{ int .Values.proxy.replicas }}
+  replicas: {{ include "meridian.replicas" $this }}
   minReadySeconds: {{ int .Values.minReadySeconds }}
   strategy:
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
@@ -27,6 +27,7 @@ spec:
             {{- range $kind, $file := include "meridian.metadataFiles" . | fromJson }}
             - --metadata-{{ $kind }}={{ $file }}
             {{- end }}
+            - "--bind-address={{ include "meridian.bindAddress" . }}"
             - --pulsar-port=off
             - --admin-port=off
             - --admin-tls-port=8443

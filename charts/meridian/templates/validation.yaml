@@ -23,6 +23,21 @@
   {{- end }}
 {{- end }}
 
+{{- with .Values.toolsImage }}
+  {{- if and .repository (not (or .tag .digest)) }}{{ fail "toolsImage needs a tag or digest" }}{{ end }}
+{{- end }}
+{{- if and (regexMatch `^v?0\.3\.` .Values.image.tag) (not (or .Values.image.digest (.Values.toolsImage).tag (.Values.toolsImage).digest)) }}
+  {{- fail (printf "Meridian %s cannot run this chart's jobs or its etcd; also set toolsImage.tag to %s" .Values.image.tag .Chart.AppVersion) }}
+{{- end }}
+{{- if and .Values.etcd.restore (ne .Values.mode "cluster") }}
+  {{- fail "etcd.restore requires the mode cluster" }}
+{{- end }}
+{{- range .Values.broker.env }}
+  {{- if and (has .name (list "superUserRoles" "PULSAR_PREFIX_superUserRoles")) .value (not (has "broker" (splitList "," (nospace (toString .value))))) }}
+    {{- fail (printf "broker.env sets %s without the role broker, with which the brokers call each other; use broker.settings.superUserRoles" .name) }}
+  {{- end }}
+{{- end }}
+
 {{- $used := list (int $ports.pulsar) (int $ports.admin) }}
 {{- if eq .Values.mode "cluster" }}
   {{- range until (int .Values.broker.replicas) }}
@@ -40,6 +55,9 @@
     {{- end }}
     {{- if and .external.tlsSecret (not .external.url) }}
       {{- fail "etcd.external.tlsSecret is set without etcd.external.url; set both or neither" }}
+    {{- end }}
+    {{- if and .upgrade (or .image.repository .external.url) }}
+      {{- fail "etcd.upgrade applies only to the etcd in Meridian's image; remove it, or remove etcd.image and etcd.external" }}
     {{- end }}
     {{- if ne (empty .image.repository) (empty (or .image.tag .image.digest)) }}
       {{- fail "etcd.image needs both a repository and a tag or digest" }}

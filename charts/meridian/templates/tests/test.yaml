@@ -3,6 +3,9 @@
 {{- if ne .Values.mode "witness" }}
   {{- /* The topic has no subscription, so it is deleted as inactive. */}}
   {{- $steps = concat $steps (list (list "brokers" (list "brokers" "health")) (list "produce" (list "produce" "public/default/helm-test" "test"))) }}
+{{- end }}
+{{- if eq .Values.mode "cluster" }}
+  {{- $steps = append $steps (list "members" (list "members" "list" "--check")) }}
 {{- end -}}
 apiVersion: v1
 kind: Pod
@@ -23,11 +26,11 @@ spec:
       {{- include "meridian.container" $this | nindent 6 }}
       args: {{ toJson (last .) }}
       env:
-        {{- include "meridian.clientEnvironment" $ | nindent 8 }}
+        {{- include "meridian.toolsEnvironment" $ | nindent 8 }}
       volumeMounts: [{ name: certs, mountPath: /certs, readOnly: true }]
     {{- end }}
   {{- end }}
   {{- end }}
   volumes:
     - name: certs
-      {{- include "meridian.certificates" (list . "client") | nindent 6 }}
+      {{- include "meridian.toolsCertificates" . | nindent 6 }}
