@@ -107,12 +107,15 @@ let targets: [Target] = [
 
   // Floor 5
   floor("ObjectStore", ["COpenSSL", "Credentials", "HTTP", "Inputs", "JSONCoding", "Transport"] + ground, cold),
+  floor(
+    "EtcdCluster", ["HTTP", "Inputs", "MetadataStore", "Protobuf", "Transport"] + ground, exclude: ["Protos"], cold),
   floor("Catalog", ["AdminAPI", "Election", "Inputs", "JSONCoding", "MetadataStore"] + ground, cold),
   floor("Bookie", ["CLinux", "BookieWire", "Checksums", "MetadataStore", "Transport", "RocksDB"] + ground),
   floor(
     "Ledgers", ["BookieWire", "Checksums", "MetadataStore", "Transport", "Protobuf"] + ground, exclude: ["Protos"]),
 
   // Floor 6
+  floor("Members", ["Catalog", "EtcdCluster", "MetadataStore"] + ground, cold),
   floor("Console", ["Bytes", "Catalog", "Compression", "HTTP"], exclude: ["Assets"], plugins: ["EmbedAssets"], cold),
   floor("Access", ["Catalog", "Credentials", "Inputs", "JSONCoding", "PulsarWire", "Transport"] + ground, cold),
   floor(
@@ -171,8 +174,7 @@ let targets: [Target] = [
     "MeshHealth",
     [
       "Access", "AdminAPI", "AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "LinkWire",
-      "MetadataStore",
-      "PulsarClient", "Statistics", "Transport", "Verification",
+      "Members", "MetadataStore", "PulsarClient", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
   floor(
@@ -194,9 +196,9 @@ let targets: [Target] = [
     "Admin",
     [
       "Access", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials",
-      "Election", "Failover", "FailoverService", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers",
-      "MeshHealth",
-      "MeshOperations", "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas", "Statistics",
+      "Election", "Failover", "FailoverService", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "Members",
+      "MeshHealth", "MeshOperations", "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas",
+      "Statistics",
       "Subscriptions", "TopicLog", "Transactions", "Transport", "Verification",
     ] + ground, cold),
 
@@ -205,9 +207,8 @@ let targets: [Target] = [
     "Region",
     [
       "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Checksums", "Compaction", "Console",
-      "Credentials", "DataDirectories", "Election", "Failover", "FailoverService", "GeoReplication", "HTTP", "Inputs",
-      "Ledgers",
-      "LinkWire",
+      "Credentials", "DataDirectories", "Election", "EtcdCluster", "Failover", "FailoverService", "GeoReplication",
+      "HTTP", "Inputs", "Ledgers", "LinkWire", "Members",
       "MeshHealth", "MetadataStore", "ObjectStore", "Offload", "Ownership", "Proxy", "Statistics", "TopicLog", "Topics",
       "Transport", "YAML",
     ] + ground, cold),
@@ -226,7 +227,8 @@ let targets: [Target] = [
     "ClientCommands",
     [
       "AdminAPI", "AdminClient", "CBuildInfo", "Catalog", "Commands", "Compression", "Console", "Credentials",
-      "Election", "Failover", "HTTP", "Inputs", "JSONCoding", "Mesh", "MeshHealth", "MeshOperations", "PulsarClient",
+      "Election", "Failover", "HTTP", "Inputs", "JSONCoding", "Members", "Mesh", "MeshHealth", "MeshOperations",
+      "PulsarClient",
       "PulsarWire", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
@@ -235,8 +237,9 @@ let targets: [Target] = [
     name: "meridian",
     dependencies: named(
       [
-        "Admin", "AdminAPI", "Bookie", "BookieWire", "Catalog", "Checksums", "ClientCommands", "Commands", "Inputs",
-        "JSONCoding", "Ledgers", "Mesh", "MeshHealth", "MetadataStore", "Region", "Transport",
+        "Admin", "AdminAPI", "Bookie", "BookieWire", "Catalog", "Checksums", "ClientCommands", "Commands",
+        "EtcdCluster", "Inputs", "JSONCoding", "Ledgers", "Members", "Mesh", "MeshHealth", "MetadataStore", "Region",
+        "Transport",
       ] + ground), swiftSettings: strict + cold),
 
   // Tests

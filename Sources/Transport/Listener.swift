@@ -78,7 +78,13 @@ public final class Listener: @unchecked Sendable {
     }
     let addresses = try await HostNames.resolve(host, port: port, on: group.next()).get()
     guard let address = addresses.first else { throw ConnectionError.unresolved(host: host, reason: "no address") }
-    return try await bind(to: address, group: group, backlog: backlog, tls: tls, options: options, owner: owner)
+    do {
+      return try await bind(to: address, group: group, backlog: backlog, tls: tls, options: options, owner: owner)
+    } catch let error as SystemError where host == "::" && error.number == EAFNOSUPPORT {
+      // The kernel has no IPv6.
+      return try await bind(
+        host: "0.0.0.0", port: port, group: group, backlog: backlog, tls: tls, options: options, owner: owner)
+    }
   }
 
   /// Listens on an address. A Unix socket that is there already is replaced.
@@ -93,6 +99,7 @@ public final class Listener: @unchecked Sendable {
       if lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFSOCK { unlink(path) }
     } else {
       socket.set(SO_REUSEADDR, to: 1)
+      if address.family == AF_INET6 { socket.set(IPV6_V6ONLY, level: CInt(IPPROTO_IPV6), to: 0) }
     }
     guard address.withSystemAddress({ Glibc.bind(socket.descriptor, $0, $1) }) == 0 else {
       throw SystemError(errno, "bind")

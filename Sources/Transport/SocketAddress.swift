@@ -157,7 +157,12 @@ extension SocketAddress {
       }
     }
     guard let parsed else { return nil }
-    kind = parsed
+    // A socket for both families reports an IPv4 peer as ::ffff:a.b.c.d. Limits and logs need its real address.
+    if case .v6(0, let low, let port, _) = parsed, low >> 32 == 0xFFFF {
+      kind = .v4(UInt32(truncatingIfNeeded: low), port: port)
+    } else {
+      kind = parsed
+    }
   }
 
   /// Calls `body` with the address as the system takes it.

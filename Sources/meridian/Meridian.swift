@@ -44,11 +44,12 @@ struct Meridian: AsyncParsableCommand {
         "Server",
         [
           StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, WitnessCommand.self, ClientCommand.brokers,
-          ClientCommand.bundles, ClientCommand.kubernetes,
+          ClientCommand.bundles, MembersCommand.self, OkToStopCommand.self, ClientCommand.kubernetes,
           DumpReferenceCommand.self,
         ]),
       CommandGroup(
-        "Storage", [BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery, MetadataCommand.self]),
+        "Storage",
+        [BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery, MetadataCommand.self, EtcdCommand.self]),
     ])
 
   static func main() async {

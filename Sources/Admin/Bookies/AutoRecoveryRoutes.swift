@@ -92,6 +92,12 @@ struct AutoRecoveryRoutes {
       try await Self.requireKnown(body.bookie_src, services)
       return try .json(try await services.operations.decommission(body.bookie_src))
     }
+    routes.put("\(base)/replace", needs: .operate) { request in
+      let body = try request.json(Source.self, "{\"bookie_src\": \"bookie-1\"}")
+      try await Self.requireKnown(body.bookie_src, services)
+      try await services.operations.replace(body.bookie_src, allowsLoss: request.flag("allow_loss"))
+      return .noContent
+    }
     routes.put("\(base)/recommission", needs: .operate) { request in
       let body = try request.json(Source.self, "{\"bookie_src\": \"bookie-1\"}")
       try await Self.requireKnown(body.bookie_src, services)

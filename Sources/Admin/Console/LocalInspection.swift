@@ -1,6 +1,7 @@
 import Catalog
 import EventLoops
 import Ledgers
+import Members
 import MeshHealth
 import MetadataStore
 import Ownership
@@ -15,6 +16,7 @@ struct LocalInspection: RegionInspection {
   private let publishedSettings: Question<[String: [String: String]]>
   private let autoRecovery: Question<Doctor.Recovery>
   private let transactions: Question<TransactionList>
+  private let memberList: Question<MemberList>
   private let stores: CachedAnswer<[ObjectStoreCheck]>
 
   init(_ services: AdminServices, health: HealthCheck) {
@@ -25,6 +27,9 @@ struct LocalInspection: RegionInspection {
     transactions = Question(on: services.loop, limit: Self.timeout) {
       try await TransactionAdmin(services: services).list(
         TransactionListing(minimumAgeSeconds: TransactionChecks.heldBackSeconds, nowMs: WallClock.nowMs()))
+    }
+    memberList = Question(on: services.loop, limit: .seconds(5)) {
+      try await MemberRoutes(services: services).ask { try await $0.list() }
     }
     stores = MeshRoutes(services: services).objectStoreChecks()
     autoRecovery = Question(on: services.loop, limit: Self.timeout) {
@@ -52,6 +57,8 @@ struct LocalInspection: RegionInspection {
     let running: [String] = brokers
     return try await publishedSettings.answer().get().filter { running.contains($0.key) }
   }
+
+  func members() async throws -> MemberList { try await memberList.answer().get() }
 
   func oldTransactions() async throws -> TransactionList { try await transactions.answer().get() }
 

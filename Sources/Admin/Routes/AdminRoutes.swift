@@ -36,6 +36,7 @@ enum AdminRoutes {
     let health: HealthCheck = HealthCheck(services)
     BrokerRoutes(services: services, check: health).register(&routes)
     MembershipRoutes(services: services).register(&routes)
+    MemberRoutes(services: services).register(&routes)
     ConfigurationRoutes(services: services).register(&routes)
     ShutdownRoutes(services: services, logger: logger).register(&routes)
     BundleRoutes(services: services).register(&routes)

@@ -1,10 +1,11 @@
-import GeoReplication
-import Ownership
 import Broker
 import Catalog
 import EventLoops
+import GeoReplication
+import Members
 import MeshHealth
 import MetadataStore
+import Ownership
 import Statistics
 
 /// Where an admin server gets what it shows beyond the broker: replication reports, figures of bookies, health.
@@ -21,6 +22,8 @@ public struct AdminSources: Sendable {
   package var brokerLinks: (@Sendable () async -> [LinkLag])?
   /// The broker as one of its region's.
   package var member: Broker?
+  /// The processes that the region expects.
+  package var members: (any MemberAuthority)?
   /// Measures the CPU and memory use of the process since the last call.
   package var load: @Sendable () async -> LoadReport = { LoadReport() }
   /// Decides where namespaces may offload to; nil without tiered storage.

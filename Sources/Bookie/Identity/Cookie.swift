@@ -59,6 +59,9 @@ struct Cookie: Equatable {
 
 /// Checks the cookies at start, and writes them on the very first one.
 struct Identity {
+  /// The role in the metadata's cookie after `meridian bookie replace`. Release 0.3.0 ignores that field.
+  private static let replacedRole: String = "replaced"
+
   private let configuration: BookieConfiguration
   let files: any StorageFiles
 
@@ -89,10 +92,42 @@ struct Identity {
       try await blocking { try self.files.remove(self.consent) }
       stored = cookie
     }
+    if let stored, stored.role == Self.replacedRole { return try await replace(stored, metadata) }
     guard try await blocking({ [stored] in try self.isFirstStart(stored: stored) }) else { return }
     let instance = String(Chance.number(in: 1...UInt64.max), radix: 16)
     let cookie = try await blocking { try self.create(instance: instance) }
     try await register(cookie, metadata)
+  }
+
+  /// Starts on empty directories, in limbo: the bookie denies no entry and treats every ledger as fenced, until auto-recovery has
+  /// restored its replicas. The metadata changes last, so an interrupted start is repeated from the beginning.
+  private func replace(_ stored: Cookie, _ metadata: any MetadataStore) async throws {
+    let id: String = configuration.bookieID
+    if try await blocking({ try self.readDirectories().allSatisfy { $0.cookie?.instance == stored.instance } }) {
+      // The old disks are back.
+      _ = try await blocking { try self.isFirstStart(stored: stored) }
+      try await metadata.put(key, Cookie(bookieID: id, instance: stored.instance, role: "metadata").encoded)
+      return
+    }
+    let instance: String = String(Chance.number(in: 1...UInt64.max), radix: 16)
+    let cookie: Cookie = try await blocking {
+      guard try self.isUnused(), try self.isFirstStart(stored: nil) else {
+        throw BookieError.identity(
+          "Bookie \(id) is being replaced, but some of its directories hold data: empty all of "
+            + self.directories.map(\.path).joined(separator: ", ") + ".")
+      }
+      let cookie: Cookie = try self.create(instance: instance)
+      let index: LocationIndex = try LocationIndex(path: self.configuration.indexPath, files: self.files)
+      defer { index.close() }
+      let batch = LocationIndex.Batch()
+      index.put(UnknownLedgers(limbo: .through(.max), fencedThrough: .max), batch)
+      try index.write(batch)
+      try self.files.syncDirectory(self.configuration.indexDirectory)
+      return cookie
+    }
+    // Keeps `ok-to-stop` from counting its replicas before the bookie has reported its limbo.
+    try await metadata.put("/bookies/limbo/\(id)", Array(Self.replacedRole.utf8))
+    try await metadata.put(key, cookie.encoded)
   }
 
   private func verifyConfiguration() throws(BookieError) {
@@ -130,7 +165,7 @@ struct Identity {
       guard stored == nil else {
         throw BookieError.identity(
           "Bookie \(id) is known to the cluster, but its directories are empty (\(found.map(\.path).joined(separator: ", "))): "
-            + "mount the right disks, or, if the data is lost, decommission the bookie and start it under a new id.")
+            + "mount the right disks, or, if the data is lost, run `meridian bookie replace \(id)`.")
       }
       guard let strange = found.first(where: { !$0.isEmpty }) else { return true }
       throw BookieError.identity(
@@ -145,7 +180,8 @@ struct Identity {
       guard let cookie = directory.cookie else {
         throw BookieError.identity(
           "\(directory.path) has no cookie, although \(first.path) belongs to bookie \(known.bookieID): mount the "
-            + "right disk; an empty disk must not replace lost data.")
+            + "right disk; an empty disk must not replace lost data. If the disk is lost, empty all directories and run "
+            + "`meridian bookie replace \(id)`.")
       }
       guard cookie.bookieID == id, cookie.instance == known.instance, cookie.role == directory.role else {
         throw BookieError.identity(

@@ -9,7 +9,7 @@ import MeshHealth
 enum BookieMaintenanceVerbs {
   static let all: [any ParsableCommand.Type] = [
     ReadOnly.self, CollectGarbage.self, Compact.self, SuspendCompaction.self, ResumeCompaction.self, Scrub.self,
-    Flush.self, LeaveLimbo.self,
+    Flush.self, LeaveLimbo.self, BookieReplaceCommand.self,
   ]
 
   enum Switch: String, CaseIterable, ExpressibleByArgument { case on, off }

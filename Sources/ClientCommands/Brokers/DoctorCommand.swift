@@ -6,7 +6,8 @@ struct DoctorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "doctor", abstract: "Check a mesh for faults and suggest fixes.",
     discussion: """
-      Checks addresses, clocks, versions, certificates, storage, object stores, bundle owners, ledger replicas, links, \
+      Checks members, etcd, \
+      addresses, clocks, versions, certificates, storage, object stores, bundle owners, ledger replicas, links, \
       canaries, gaps, quorums, backlog limits, replication cursors and lost messages. Pauses, policy drift, one-sided \
       replication and a destination without retention are notices. A check that could not run is listed too. \
       The command makes no changes.

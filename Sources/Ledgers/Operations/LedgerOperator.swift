@@ -226,6 +226,30 @@ public struct LedgerOperator: Sendable {
     return DecommissionStatus(bookie: bookie, remainingLedgers: 0, isRegistered: false, isDone: true)
   }
 
+  /// Allows a bookie that has lost its disks to start once on empty directories. Auto-recovery then restores its replicas.
+  /// - Parameter allowsLoss: whether to continue if some entries have no replica on a running bookie.
+  package func replace(_ bookie: String, allowsLoss: Bool) async throws {
+    try Self.validate(bookie)
+    try await client.directory.refresh()
+    guard client.directory.registered[bookie] == nil else {
+      throw LedgerError.invalidRequest("bookie \(bookie) is running; stop it first.")
+    }
+    let running: Set<String> = Set(client.directory.registered.keys)
+    let sets: [ReplicaCensus.WriteSet: LedgerID] =
+      allowsLoss ? [:] : try await ReplicaCensus(client.marks.store).writeSets()
+    if let ledger = sets.filter({ $0.key.depends(on: bookie, running: running) }).values.min() {
+      throw LedgerError.invalidRequest(
+        "\(bookie) may have the only replica of entries of ledger \(ledger); start the other bookies, or if its data is lost, add --allow-loss."
+      )
+    }
+    try await client.marks.store.update(BookieRegistration.cookies + bookie) { record in
+      guard let record else { throw LedgerError.invalidRequest("bookie \(bookie) is not known to the region.") }
+      let lines: [Substring] = String(decoding: record.value, as: UTF8.self).split(separator: "\n")
+      return Array(lines.map { $0.hasPrefix("role: ") ? "role: replaced\n" : "\($0)\n" }.joined().utf8)
+    }
+    try await recommission(bookie)
+  }
+
   /// Lets a bookie that was being emptied serve again. What was copied stays where it is.
   public func recommission(_ bookie: String) async throws {
     try Self.validate(bookie)

@@ -13,6 +13,7 @@ extension Finding {
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic
+    case members, etcd
 
     // Before a failover.
     case schemas, rolledBack

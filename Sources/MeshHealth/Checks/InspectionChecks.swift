@@ -24,6 +24,9 @@ struct InspectionChecks {
         all += settings(of: subject, seen) + storage(of: subject, seen) + objectStores(of: subject, seen)
         all += TransactionChecks(subject: subject, answer: seen.transactions).findings
         versions.formUnion(seen.brokers.compactMap(\.version))
+        let members = MemberChecks(subject: subject, answer: seen.members)
+        all += members.findings
+        versions.formUnion(members.versions)
       }
     }
     all += unchecked
@@ -31,7 +34,8 @@ struct InspectionChecks {
     return all + [
       Finding(
         .versions, versions.count == 1 ? .ok : .warning, of: .init(region: facts.observer),
-        versions.sorted().joined(separator: ", "), remedy: "Finish the upgrade, one process at a time.")
+        versions.sorted().joined(separator: ", "),
+        remedy: "Finish the upgrade, one process at a time; `meridian members list` shows the versions.")
     ]
   }
 
@@ -178,7 +182,9 @@ struct InspectionChecks {
         + "for each region."
     case 403: "The role lacks permission. Use a superuser, or a role listed in observerRoles."
     case 405, 412: "Correct the name given with --listener."
-    default: "Check the address, and that a broker is running and can reach its metadata store."
+    default:
+      "Check the address, and that a broker is running and can reach its metadata store. `meridian members list "
+        + "--metadata-store-url URL` works without a broker."
     }
   }
 }

@@ -64,7 +64,8 @@ package struct Doctor: Sendable {
       transactions: InspectionFacts.ask {
         try await client.get(
           "/meridian/v1/transactions", query: ["olderThanSeconds": "\(TransactionChecks.heldBackSeconds)"])
-      })
+      },
+      members: InspectionFacts.ask { try await client.get("/meridian/v1/members") })
   }
 
   private func readPolicies(

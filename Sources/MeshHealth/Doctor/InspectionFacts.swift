@@ -1,4 +1,5 @@
 import AdminClient
+import Members
 import Statistics
 
 /// What the doctor found out by asking brokers, beyond the regions' reports.
@@ -33,6 +34,7 @@ struct InspectionFacts: Sendable {
     var recovery: Result<Doctor.Recovery, Failure>
     var objectStores: Result<[ObjectStoreCheck], Failure>
     var transactions: Result<TransactionList, Failure> = .success(TransactionList(isEnabled: false))
+    var members: Result<MemberList, Failure> = .success(MemberList(asOfMs: 0))
   }
 
   /// The region whose broker collected the facts; nil for the command line.

@@ -1,4 +1,5 @@
 import EventLoops
+import Members
 import Statistics
 
 /// What a broker can find out about its own region. Each call ends within a few seconds.
@@ -9,6 +10,7 @@ package protocol RegionInspection: Sendable {
   func check(broker: String) async throws -> BrokerCheck
   /// The settings that must be equal, by broker.
   func settings() async throws -> [String: [String: String]]
+  func members() async throws -> MemberList
   func recovery() async throws -> Doctor.Recovery
   func objectStores() async throws -> [ObjectStoreCheck]
   /// Those that are old enough for ``TransactionChecks``.
@@ -31,7 +33,7 @@ package struct RegionDoctor: Sendable {
       brokers: inspection.brokers.concurrentMap { await examine(broker: $0) },
       settings: InspectionFacts.ask(inspection.settings), owners: .success(inspection.owners),
       recovery: InspectionFacts.ask(inspection.recovery), objectStores: InspectionFacts.ask(inspection.objectStores),
-      transactions: InspectionFacts.ask(inspection.oldTransactions))
+      transactions: InspectionFacts.ask(inspection.oldTransactions), members: InspectionFacts.ask(inspection.members))
     let facts: HealthFacts = HealthFacts(
       MeshView(reports, at: ""), nowMs: reports.local.report.asOfMs,
       inspection: InspectionFacts(observer: reports.local.region, regions: [reports.local.region: .success(region)]))

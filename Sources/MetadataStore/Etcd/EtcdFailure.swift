@@ -60,8 +60,8 @@ enum EtcdFailure: Error {
     switch self {
     case _ where isFull:
       .storage(
-        "etcd is full and accepts only deletions; compact its history, defragment its members and disarm the alarm "
-          + "(docs/guides/etcd.md).")
+        "etcd is full and accepts only deletions; run `meridian etcd clear-alarm` to compact and defragment it and disarm "
+          + "the alarm (docs/guides/etcd.md).")
     case .lost(let reason), .busy(let reason), .unable(let reason): .storage("etcd is not responding: \(reason).")
     case .refused(let code, let reason): .storage("etcd rejected the request: \(reason) (\(code)).")
     case .closed: .closed

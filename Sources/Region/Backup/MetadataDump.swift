@@ -3,6 +3,7 @@ import Broker
 import Catalog
 import Checksums
 import FoundationEssentials
+import Members
 import MeshHealth
 import MetadataStore
 import Ownership
@@ -28,7 +29,8 @@ package struct MetadataDump: Sendable {
   /// They and these end with a process, or are made anew.
   private static let transient =
     presences + [
-      RegionKeys.owners, RegionKeys.loads, RegionKeys.settings, "/region/health", "/ledgers/underreplicated/locks/",
+      RosterStore.root, RegionKeys.owners, RegionKeys.loads, RegionKeys.settings, "/region/health",
+      "/ledgers/underreplicated/locks/",
       "/ledgers/underreplicated/auditor", ReportStore.peers, ActionRuns.keys, RegionKeys.authorities,
       DecisionJournal.prefix, VerifierReport.prefix, ElectorSeat.key, IdlePageRange.root,
     ]

@@ -39,6 +39,8 @@ public struct BookieProcess: Sendable {
       let bookie = try await Bookie.start(
         configuration: configuration.bookie, metadata: metadata, group: group, logger: logger)
       parts.add("the bookie") { try await bookie.shutdown() }
+      await MemberUpkeep(metadata: metadata, parts: parts, loop: group.next(), logger: logger).enroll(
+        .bookie, bookie.bookieID)
       DataDirectory.restrict(
         configuration.bookie.journalDirectories + configuration.bookie.ledgerDirectories, logger: logger)
       var client = LedgerClientConfiguration()

@@ -121,6 +121,10 @@ struct BrokerRole: Sendable {
       sources.bandwidthReport = { replication.bandwidth.report }
     }
     sources.settings = dynamic
+    sources.members = try await MemberUpkeep(metadata: metadata, parts: parts, loop: group.next(), logger: logger)
+      .start(
+        configuration, ownership: broker.ownership, ledgers: ledgers,
+        ownBookies: sources.storage?.bookies.map(\.bookieID) ?? [])
     sources.requestShutdown = configuration.requestShutdown
     sources.consoleActions = ActionSources(
       sharedTokenClusters: configuration.consoleSharedTokenClusters,

@@ -9,6 +9,8 @@ import Transport
 
 /// One address for a whole region. It keeps nothing, so any number of them may run.
 package struct ProxyProcess: Sendable {
+  /// Its name among the region's members; nil to stay unlisted.
+  package var name: String?
   package var bindAddress = "0.0.0.0"
   /// Nil for a plaintext port that is closed.
   package var port: Int? = 6650
@@ -87,6 +89,10 @@ package struct ProxyProcess: Sendable {
           let listener: Listener = try await forward.listen(host: bindAddress, for: service, group: group)
           parts.add("port \(port)") { try await listener.close().get() }
         }
+      }
+      if let name {
+        await MemberUpkeep(metadata: metadata, parts: parts, loop: group.next(), logger: logger).start(
+          proxy: name, watch: watch, usesTLS: usesTLSWithBrokers)
       }
       let probe = Task(on: group.next()) { [warnings = StartNotice.warnings(self)] in
         guard !warnings.isEmpty, await service.isRegionOpen(on: group.any()) else { return }

@@ -1,6 +1,7 @@
 import ClientCommands
 import Commands
 import EventLoops
+import FoundationEssentials
 import Inputs
 import Region
 import Transport
@@ -10,7 +11,8 @@ struct ProxyCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "proxy", abstract: "Run a proxy that gives clients a single address for a region.",
     discussion: """
-      Forwards lookups, messages and admin requests only to the region's brokers. The proxy stores no data.
+      Forwards lookups, messages and admin requests only to the region's brokers. The proxy stores no data. In \
+      `meridian members`, its name is MERIDIAN_MEMBER_NAME, or its host name and port.
       Example: meridian proxy --metadata-store-url etcd://127.0.0.1:2379
       """)
 
@@ -106,6 +108,11 @@ struct ProxyCommand: AsyncParsableCommand {
     let logger = try ServerLog.start("proxy", level: Arguments.read("--log-level", logLevel, LogLevelText.read))
     try ProxyVariables.ofProcess().note(to: logger)
     var proxy = ProxyProcess()
+    proxy.name =
+      try Arguments.environment("MERIDIAN_MEMBER_NAME").map {
+        try Arguments.read("MERIDIAN_MEMBER_NAME", $0, HostText.readName)
+      }
+      ?? "\(ProcessInfo.processInfo.hostName):\(pulsarPort.number ?? pulsarTlsPort)"
     proxy.bindAddress = try Arguments.read("--bind-address", bindAddress, HostText.readName)
     (proxy.port, proxy.tlsPort, proxy.adminPort, proxy.adminTLSPort) = (
       pulsarPort.number, pulsarTlsPort, adminPort.number, adminTlsPort
