@@ -9,6 +9,7 @@ package enum ClientCommand {
   package static let brokers: Command = BrokersCommand.self
   package static let bundles: Command = BundlesCommand.self
   package static let certs: Command = CertsCommand.self
+  package static let secrets: Command = SecretsCommand.self
   package static let clusters: Command = ClustersCommand.self
   package static let consume: Command = ConsumeCommand.self
   package static let context: Command = ContextCommand.self

@@ -22,7 +22,10 @@ struct Meridian: AsyncParsableCommand {
     groups: [
       CommandGroup(
         "Setup",
-        [ClientCommand.context, ClientCommand.mesh, ConfigCommand.self, ClientCommand.certs, ClientCommand.tokens]),
+        [
+          ClientCommand.context, ClientCommand.mesh, ConfigCommand.self, ClientCommand.certs, ClientCommand.secrets,
+          ClientCommand.tokens,
+        ]),
       CommandGroup(
         "Monitoring",
         [ClientCommand.lag, ClientCommand.links, ClientCommand.health, ClientCommand.doctor, ClientCommand.debugBundle]),

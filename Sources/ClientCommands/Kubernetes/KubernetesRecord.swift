@@ -2,6 +2,7 @@ import Bytes
 import Commands
 import Credentials
 import JSONCoding
+import Mesh
 
 /// A Secret or a ConfigMap in the pod's namespace. It has no owner, so that it outlives the release, like the volumes.
 struct KubernetesRecord {
@@ -10,7 +11,7 @@ struct KubernetesRecord {
     case configMap = "ConfigMap"
   }
 
-  typealias Values = [String: [UInt8]]
+  typealias Values = SecretValues
 
   let api: KubernetesAPI
   let kind: Kind
@@ -68,12 +69,5 @@ struct KubernetesRecord {
       values[key] = bytes
     }
     return values
-  }
-}
-
-extension KubernetesRecord.Values {
-  subscript(text key: String) -> String? {
-    get { self[key].map { String(decoding: $0, as: UTF8.self) } }
-    set { self[key] = newValue.map { Array($0.utf8) } }
   }
 }

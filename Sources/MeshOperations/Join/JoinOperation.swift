@@ -27,7 +27,10 @@ package struct JoinOperation: MeshOperation {
 
   package func plan() async throws -> JoinPlan {
     try RegionClient.requireDistinct(regions)
-    return try await joiner.plan(listener: listener, linkURLs: linkURLs, admitsWitnesses: true)
+    var plan: JoinPlan = try await joiner.plan(listener: listener, linkURLs: linkURLs, admitsWitnesses: true)
+    let storing: [RegionClient] = regions.filter { !plan.witnesses.contains($0.name) }
+    plan.add(trustChanges: try await RetiredCredentials.removals(among: storing))
+    return plan
   }
 
   /// Returns a note for each region that retains nothing of a namespace.

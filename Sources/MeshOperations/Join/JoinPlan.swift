@@ -91,6 +91,8 @@ package struct JoinPlan: OperationPlan {
     }
   }
 
+  mutating func add(trustChanges: [RegionChange]) { linkChanges += trustChanges }
+
   private mutating func markIfWitness(_ other: JoiningRegion, in region: JoiningRegion) throws {
     guard other.isWitness != (region.witnesses?.contains(other.name) == true) else { return }
     guard other.isWitness else {

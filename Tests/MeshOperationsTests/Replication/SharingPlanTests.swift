@@ -31,6 +31,17 @@ import Testing
     #expect(often.lost.flatMap(\.tokenKeys) == ["6", "7", "8"])
   }
 
+  @Test func aJoinRemovesOnlyTheKeysThatTheirIssuerDisowns() {
+    var issuer = region("us", issued("new"), accepting: ["eu"])
+    let lost = issued("lost", incarnation: 7)
+    issuer.accepted["us"] = SharedIssuer(lost: [lost])
+    let misled = SharedIssuer(current: issued("leaked"), lost: [lost]).following(issued("forged", incarnation: 2))
+    let right = SharedIssuer(current: issued("new"), lost: [lost])
+    #expect(RetiredCredentials.correction(of: misled, in: "eu", by: issuer) == right)
+    #expect(RetiredCredentials.correction(of: right, in: "eu", by: issuer) == nil)
+    #expect(RetiredCredentials.correction(of: right, in: "eu", by: region("us", issued("x", incarnation: 3))) == nil)
+  }
+
   @Test func brokersThatDisagreeOfferEveryKeyAndEveryRevocation() {
     var (first, second) = (issued("a"), issued("a", "b"))
     (first.revocations, second.revocations) = (["new"], ["old"])
