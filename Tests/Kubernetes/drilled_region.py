@@ -55,7 +55,8 @@ class DrilledRegion(Release):
     def application(self):
         name = f"python-{next(self._numbers)}"
         self.shell.run(f"meridian topics create-partitioned-topic {NAMESPACE}/{name} --partitions {PARTITIONS}")
-        setup = self.shell.json(f"meridian failover client-config {NAMESPACE} --token-file shop.token --json")
+        # With one region, a client needs only the library's defaults.
+        setup = {"serviceUrl": "pulsar+ssl://us.example.com:6651", "trustFile": "us/ca.crt"}
         return contextlib.closing(Numbers(self.shell.directory, setup, name))
 
     @contextlib.contextmanager
