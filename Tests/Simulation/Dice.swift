@@ -12,6 +12,9 @@ final class Dice: RandomNumberGenerator {
     return z ^ (z >> 31)
   }
 
+  /// Another stream of numbers, which leaves this one unchanged.
+  func fork() -> Dice { Dice(state) }
+
   /// A number of the range.
   func number(_ range: ClosedRange<Int>) -> Int {
     let (low, high) = (range.lowerBound, range.upperBound)

@@ -49,6 +49,7 @@ package final class CredentialExchange: Sendable {
     parts.add("the exchange of credentials") { task.cancel() }
     return CredentialSources(store: store, offer: { try await self.readOwn() }) { [trust] in
       try await trust.load($0)
+      try await self.adoptLostRevocations(in: $0)
       return trust.records
     }
   }
@@ -59,6 +60,12 @@ package final class CredentialExchange: Sendable {
   private var revokedTokens: RevocationList? {
     let list: RevocationList = doorkeeper.revocations
     return list.revision == 0 ? nil : list
+  }
+
+  /// What this region had revoked before it was rebuilt stays revoked, even if it has restored its keys.
+  private func adoptLostRevocations(in namespace: NamespaceName) async throws {
+    let lost: [IssuedCredentials] = trust.records[namespace]?[policies.localCluster]?.lost ?? []
+    try await revocations.add(lost.flatMap { $0.revokedTokens?.entries ?? [] })
   }
 
   private func readOwn() async throws -> CredentialOffer {
@@ -102,8 +109,7 @@ package final class CredentialExchange: Sendable {
     let next: SharedIssuer?
     if region == policies.localCluster {
       guard let current = offered.withLockedValue({ $0 }) else { return }
-      // What this region had revoked before it was rebuilt stays revoked, even if it has restored its keys.
-      try await revocations.add(known.lost.flatMap { $0.revokedTokens?.entries ?? [] })
+      try await adoptLostRevocations(in: namespace)
       next = known.following(current).lostOnly
     } else {
       guard let reported = try await ask(region, in: namespace, known: known.current) else { return }

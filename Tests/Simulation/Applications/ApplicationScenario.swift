@@ -50,6 +50,12 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
 
   private func play() throws {
     try open()
+    let leaks: TokenLeaks = TokenLeaks(mesh, admin)
+    if try leaks.leak(percent: 50, disturb: disturb) {
+      try stage.wait(calm - stage.now)
+      try shop.awaitReady()
+      try audit.settle()
+    }
     for step in story.steps {
       stage.note("STEP \(step)")
       guard !step.isEnding else {
@@ -74,6 +80,8 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       }
       try audit.settle()
       stage.tally.note("step \(step)")
+      try leaks.requireRefused()
+      try leaks.leak(percent: 10)
     }
     try conclude()
     try audit.finish()

@@ -68,7 +68,7 @@ struct Story {
     let features: [String] = Feature.allCases.map { "feature \($0)" }
     let steps: [String] = Step.allCases.map { "step \($0)" }
     let faults: [String] = StoreFault.allCases.map(\.rawValue)
-    return features + steps + faults
+    return features + steps + faults + [TokenLeaks.milestone]
   }()
 
   private(set) var steps: [Step]

@@ -6,13 +6,17 @@ struct TokenIssuer {
   static let role: String = "shop"
 
   let token: String
+  private let key: TokenKey
   private let publicKey: [UInt8]
 
   init() throws {
     let pair: (signing: [UInt8], verifying: [UInt8]) = try TokenKey.make(.es256)
-    token = try Token.make(["sub": .string(Self.role)], key: TokenKey(.private, pair.signing))
+    key = try TokenKey(.private, pair.signing)
+    token = try Token.sign(["sub": .string(Self.role)], key: key)
     publicKey = pair.verifying
   }
+
+  func sign(_ claims: JSONFields) throws -> String { try Token.sign(claims, key: key) }
 
   func makeDoorkeeper() throws -> Doorkeeper {
     var settings: AccessConfiguration = AccessConfiguration()
