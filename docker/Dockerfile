@@ -31,6 +31,8 @@ RUN groupadd --gid 10650 meridian \
 ENV SWIFT_BACKTRACE=enable=yes,interactive=no,color=no,threads=all,registers=none,images=mentioned,swift-backtrace=/opt/meridian/swift-backtrace-static \
   MERIDIAN_DATA=/data \
   MERIDIAN_SETTINGS_FROM_ENV=true
+# Tells the scripts in docker/ that this image can run etcd 3.5 and `meridian ok-to-stop`.
+LABEL io.meridian.tools=1
 WORKDIR /data
 VOLUME /data
 EXPOSE 6650 6651 8080

@@ -7,32 +7,28 @@
 #   metadata.dump              the output of `meridian metadata dump`
 # shellcheck shell=bash
 
-etcd_url=etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379
-
-# Runs a script in the site's network. Its function `metadata` is `meridian metadata` with a certificate that etcd accepts.
-with_etcd() { # script, arguments...
-  docker run --rm -i --no-healthcheck --log-driver none --network "$(project "$region")_region" \
-    -v "$(project "$region")_proxy-certs:/certs:ro" --entrypoint sh "$image" -ec '
-      metadata() {
-        meridian metadata "$@" --metadata-trust /certs/inside/ca.crt --metadata-cert /certs/inside/proxy.crt \
-          --metadata-key /certs/inside/proxy.key
-      }
-      '"$1" sh "${@:2}"
-}
-
 # Runs a program with the volumes of the keys and certificates. Its output is not logged, because it can contain them.
 with_keys() { # program, arguments...
   local role mounts=(-v "$(setting AUTHORITY_VOLUME):/authority" -v "$(project "$region")_admin:/secrets/admin")
+  mounts+=(-v "$(project "$region")_cluster:/cluster")
   for role in etcd bookie broker proxy; do mounts+=(-v "$(project "$region")_$role-certs:/secrets/$role"); done
-  docker run --rm -i --no-healthcheck --log-driver none --network none "${mounts[@]}" --entrypoint "$1" "$image" "${@:2}"
+  docker run --rm -i --no-healthcheck --log-driver none --network none "${mounts[@]}" --entrypoint "$1" "$tools_image" "${@:2}"
 }
 
-has_messages() {
-  local volume files
-  for volume in "$(project "$region")"_ledgers-{1,2,3,4}; do
-    docker volume inspect "$volume" >/dev/null 2>&1 || continue
-    files=$(docker run --rm --no-healthcheck --network none -v "$volume:/data:ro" --entrypoint ls "$image" /data) ||
-      fail "$region: failed to read the volume $volume, so it is unknown whether the bookies have data"
+# Compose creates them, so that they belong to the project.
+create_volumes() { quietly compose "$region" run --rm -T --entrypoint true certs || fail "$region: failed to create the volumes"; }
+
+list_volume() { # volume
+  docker volume inspect "$1" >/dev/null 2>&1 || return 0
+  docker run --rm --no-healthcheck --network none -v "$1:/data:ro" --entrypoint find "$image" /data -type f -print -quit
+}
+
+has_data() { # kind
+  local member volume files
+  for member in $(members "$1"); do
+    volume=$(project "$region")_$(volumes_of "$member" | tail -n 1)
+    files=$(on "$(host_of "$member")" list_volume "$volume") ||
+      fail "$region: failed to read the volume $volume, so it is unknown whether $member has data"
     [ -z "$files" ] || return 0
   done
   return 1
@@ -63,7 +59,7 @@ dump_metadata() { # file, URL
 
 # `site.sh meridian metadata`. A dump goes to a file on this host, and needs no --from.
 metadata_command() { # arguments...
-  local url=$etcd_url files=()
+  local url=$ETCD_URL files=()
   case " $* " in
     "  " | *" --help "* | *" -h "*) run_cli "$region" metadata "$@" ;;
     " dump "* | " restore "*)
@@ -112,7 +108,7 @@ copy_variables() { # from, to
 back_up() { # file
   local pair file
   make_staging
-  dump_metadata "$staging/metadata.dump" "$etcd_url"
+  dump_metadata "$staging/metadata.dump" "$ETCD_URL"
   # The lock keeps a renewal from replacing a certificate but not yet its key.
   with_keys flock /authority/.lock tar -cC / authority secrets >"$staging/keys.tar" </dev/null
   cp "$settings" "$staging"
@@ -146,8 +142,7 @@ restore_settings() {
 # Keys that are present are never replaced: they can be the only copy, or have newer revocations.
 restore_keys() {
   local present
-  # Compose creates the volumes, so that they belong to the project.
-  quietly compose "$region" run --rm -T --entrypoint true certs || fail "$region: failed to create the volumes"
+  create_volumes
   present=$(with_keys sh -c '[ -e /authority/.restoring ] || [ ! -e /authority/ca.crt ] || cat /authority/ca.crt' </dev/null)
   if [ -z "$present" ]; then
     with_keys sh -ec ': >/authority/.restoring; tar -xpC /; rm /authority/.restoring' <"$staging/keys.tar"
@@ -160,10 +155,13 @@ restore_keys() {
 }
 
 restore_metadata() {
+  local host
   issue_secrets "$region"
-  start_services "$region" "3 etcd members" etcd-{1,2,3}
-  if ! load_metadata "$etcd_url" <"$staging/metadata.dump"; then
-    stop_cluster "$region"
+  distribute_secrets
+  has_data etcd || for host in $(hosts); do on "$host" with_keys rm -f /cluster/formed </dev/null; done
+  start_kind "$region" etcd
+  if ! load_metadata "$ETCD_URL" <"$staging/metadata.dump"; then
+    stop_site
     fail "$region: failed to restore the metadata. To discard what etcd has, run \`docker volume rm $(project "$region")_etcd-{1,2,3}\`"
   fi
   start_cluster "$region"
@@ -171,8 +169,8 @@ restore_metadata() {
   echo "$region: metadata restored. If ledgers are listed below, re-attach them with \`meridian ledgers adopt TOPIC\`."
   # A bookie notices that the metadata lacks its newer ledgers only when it collects garbage.
   compose "$region" run --rm -T --entrypoint sh meridian -ec '
-    for number in 1 2 3 4; do meridian bookie gc --all --admin-url "http://bookie-$number:8000" >/dev/null; done
-    meridian ledgers orphaned'
+    for url in $0; do meridian bookie gc --all --admin-url "$url" >/dev/null; done
+    meridian ledgers orphaned' "$(listed http://@ADDRESS@:@HTTP@ bookie | tr , ' ')"
 }
 
 restore() { # file, [--metadata]
@@ -191,13 +189,13 @@ restore() { # file, [--metadata]
   if is_running "$region"; then fail "$region is running; stop it with \`$0 down\` first"; fi
   if [ -f "$settings" ]; then echo "$region: keeping the settings in $settings"; else restore_settings; fi
   load
-  require_image "$image"
-  [ $# -eq 1 ] || has_messages ||
+  require_images
+  [ $# -eq 1 ] || has_data bookie ||
     fail "the bookies of $region have no data, so the metadata would refer to lost messages; restore without --metadata, and refill"
   restore_keys
   if [ $# -eq 2 ]; then
     restore_metadata
-  elif has_messages; then
+  elif distribute_secrets && has_data bookie; then
     echo "$region: run \`$0 up\`. If the metadata is lost too, first repeat this command with --metadata."
   else
     save START_CLOSED true

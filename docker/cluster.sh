@@ -2,11 +2,33 @@
 #
 #   project REGION               prints the name of the region's Compose project
 #   compose REGION ARGUMENTS...  runs Compose for the region
+#
+# It also sets `image`, and calls choose_tools_image.
 # shellcheck shell=bash
 
 docker_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # Seconds to wait for one group of containers to become healthy.
 start_timeout=${START_TIMEOUT:-600}
+# How long to wait until a member may be stopped.
+stop_timeout=${STOP_TIMEOUT:-2m}
+kinds=(etcd bookie broker proxy)
+fixed_members=etcd-1,etcd-2,etcd-3,bookie-1,bookie-2,bookie-3,bookie-4,broker-1,broker-2,proxy
+layout=$fixed_members
+
+members() { # [kind]
+  local kind entry
+  for kind in ${1:-${kinds[*]}}; do
+    for entry in ${layout//,/ }; do [[ $entry != "$kind"* ]] || echo "${entry%@*}"; done
+  done
+}
+
+# A cluster on this host alone. site.sh redefines these functions.
+hosts() { echo localhost; }
+host_of() { hosts; }
+members_on() { members "${2:-}"; }
+is_reachable() { true; }
+on() { "${@:2}"; }
+registered_name() { echo "$1"; }
 
 fail() { # message, [exit code]
   echo "$(basename "$0"): $1" >&2
@@ -40,7 +62,10 @@ project_suffix() { echo "$1" | tr 'A-Z.' 'a-z-'; }
 
 # Prints the value of a variable in an env file, if the file exists.
 env_value() { # file, variable
-  if [ -f "$1" ]; then sed -n "s/^$2=//p" "$1" | tr -d "\r\"'" | tail -n 1; fi
+  local line value=""
+  [ -f "$1" ] || return 0
+  while IFS= read -r line || [ -n "$line" ]; do [[ $line != "$2="* ]] || value=${line#*=}; done <"$1"
+  [ -z "$value" ] || echo "${value//[$'\r'\"\']/}"
 }
 
 # Runs a command and shows its output only if it fails.
@@ -67,6 +92,38 @@ require_image() { # image
   MERIDIAN_IMAGE=$1 REGION=build WAN_1=1 WAN_2=2 "${program[@]}" -f "$docker_dir/region.yaml" build \
     --build-arg MERIDIAN_COMMIT="$(git -C "$docker_dir" rev-parse --short=12 HEAD 2>/dev/null || true)" certs >&2
 }
+
+has_tools() { [ "$(docker inspect -f '{{index .Config.Labels "io.meridian.tools"}}' "$1" 2>/dev/null)" = 1 ]; } # image or container
+
+# Sets the image of etcd, the CLI and the renewal. It follows Meridian's, except to an image that lacks etcd 3.5.
+choose_tools_image() { # the previous choice
+  if has_tools "$image"; then tools_image=$image; else tools_image=${1:-$image}; fi
+  export TOOLS_IMAGE=$tools_image
+}
+
+require_tools() {
+  has_tools "$tools_image" ||
+    fail "this command needs the tools of 0.4.0 or later, which $tools_image lacks; build that image, and set MERIDIAN_IMAGE or TOOLS_IMAGE"
+}
+
+# Runs a script in the network of `region`, with etcd's address and a certificate for it. Its function `metadata` is
+# `meridian metadata` of any release.
+with_etcd() { # script, arguments...
+  local network=region
+  if [[ ,$layout == *,etcd-?@* ]]; then network=edge; fi
+  docker run --rm -i --no-healthcheck --log-driver none --network "$(project "$region")_$network" \
+    -e MERIDIAN_METADATA_STORE_URL="${ETCD_URL:-etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379}" \
+    -eMERIDIAN_METADATA_{TRUST=/certs/inside/ca.crt,CERT=/certs/inside/proxy.crt,KEY=/certs/inside/proxy.key} \
+    -v "$(project "$region")_proxy-certs:/certs:ro" --entrypoint sh "$tools_image" -ec '
+      metadata() {
+        meridian metadata "$@" --metadata-trust $MERIDIAN_METADATA_TRUST --metadata-cert $MERIDIAN_METADATA_CERT \
+          --metadata-key $MERIDIAN_METADATA_KEY
+      }
+      '"$1" sh "${@:2}"
+}
+
+# Runs a command of the CLI that needs only etcd, and so works while the brokers are down.
+with_store() { with_etcd 'exec meridian "$@"' "$@" </dev/null; }
 
 # Runs a container's health check now. Docker runs it only every few seconds, which adds up over a start or a roll.
 passes_check() { # container
@@ -102,24 +159,102 @@ issue_secrets() { # region, [once | force]
   quietly compose "$1" run --rm -T certs secrets "${2:-once}" || fail "$1: failed to issue certificates and tokens"
 }
 
-# Starts the containers that are not running, one layer at a time. Containers that are running with the same settings are kept.
-start_cluster() { # region
-  start_services "$1" "3 etcd members" etcd-{1,2,3}
-  start_services "$1" "4 bookies" bookie-{1,2,3,4}
-  start_services "$1" "2 brokers" broker-{1,2}
-  quietly compose "$1" up -d --no-deps renewal || fail "$1: failed to start the certificate renewal service"
-  start_services "$1" proxy proxy
+start_renewal() { quietly compose "$1" up -d --no-deps renewal || fail "$1: failed to start the certificate renewal service"; }
+
+# Starts them on all hosts at once, because an etcd member is healthy only with a quorum.
+start_kind() { # region, kind
+  local host names job jobs=()
+  for host in $(hosts); do
+    names=$(members_on "$host" "$2" | xargs)
+    [ -n "$names" ] && is_reachable "$host" || continue
+    # shellcheck disable=SC2086
+    on "$host" start_services "$1" "${names// /, }" $names &
+    jobs+=($!)
+  done
+  for job in "${jobs[@]}"; do wait "$job"; done
 }
 
-# Replaces one container at a time, and stops at the first that does not become healthy.
-roll_cluster() { # region
-  local service
-  for service in etcd-{1,2,3} bookie-{1,2,3,4} broker-{1,2} proxy renewal; do
-    quietly compose "$1" rm --stop --force -v "$service"
-    quietly compose "$1" up -d --no-deps "$service"
-    [ "$service" = renewal ] || await_healthy "$1" "$service"
-    echo "$1: $service replaced"
+# Lets `doctor` miss a member that has never started. Proxies register only since 0.4.0.
+expect_members() { # region
+  local region=$1 proxies=0
+  has_tools "$tools_image" || return 0
+  if has_tools "$image"; then proxies=$(members proxy | grep -c .); fi
+  quietly with_store members expect --bookies "$(members bookie | grep -c .)" --brokers "$(members broker | grep -c .)" --proxies "$proxies"
+}
+
+# Starts the containers that are not running, one layer at a time. Containers that are running with the same settings are kept.
+start_cluster() { # region
+  local kind
+  start_renewal "$1"
+  for kind in "${kinds[@]}"; do start_kind "$1" "$kind"; done
+  expect_members "$1"
+}
+
+running_services() { # region
+  docker ps --format '{{.Label "com.docker.compose.service"}}' -f status=running -f label=com.docker.compose.oneoff=False \
+    -f "label=com.docker.compose.project=$(project "$1")"
+}
+
+remove_container() { # region, service
+  local id
+  id=$(container "$1" "$2")
+  [ -z "$id" ] || { quietly docker stop "$id" && quietly docker rm -v "$id"; }
+}
+
+runs_tools() { has_tools "$(container "$1" "$2")"; } # region, service
+
+require_ok_to_stop() { # region, member
+  local region=$1 host running
+  host=$(host_of "$2")
+  is_reachable "$host" || return 0
+  running=$(on "$host" running_services "$1")
+  grep -qx "$2" <<<"$running" || return 0
+  if [[ $2 == proxy* ]] && ! { has_tools "$image" && on "$host" runs_tools "$1" "$2"; }; then return; fi
+  quietly with_store ok-to-stop "$(registered_name "$2")" --wait "$stop_timeout" ||
+    fail "$1: $2 was not stopped, for the reason above; repair that, and run the command again"
+}
+
+check_settings() { # region
+  local kind member check
+  for kind in bookie broker proxy; do
+    member=$(members_on "$(hosts | sed -n 1p)" $kind | sed -n 1p) check=(config check --role "$kind" --config "/etc/meridian/$kind.conf")
+    if [ $kind = proxy ]; then
+      has_tools "$image" || continue
+      check=(proxy --check --metadata-store-url etcd://etcd-1:2379 --tls-{cert="/certs/proxy@$1.crt",key="/certs/proxy@$1.key",trust=/certs/ca.crt})
+    fi
+    [ -z "$member" ] || quietly compose "$1" run --rm --no-deps -T --entrypoint meridian "$member" "${check[@]}" </dev/null ||
+      fail "$1: the $kind settings are invalid; nothing was restarted"
   done
+}
+
+recreate() { # region, service
+  remove_container "$@"
+  start_services "$1" "$2" "$2"
+}
+
+# Replaces one container at a time, and stops at the first that the region cannot spare or that does not become healthy.
+# Members that are down come first, because the others may not stop until they are back.
+roll_members() { # region, members...
+  local region=$1 host member running down first=() rest=()
+  running=$(for host in $(hosts); do on "$host" running_services "$1"; done)
+  # Without a quorum, no member would become healthy on its own.
+  if [ "$(grep -c ^etcd- <<<"$running")" -lt 2 ]; then start_kind "$1" etcd; fi
+  down=$(with_store members list --down) || true
+  for member in "${@:2}"; do
+    if grep -qx "$member" <<<"$running" && ! grep -qxF "$(registered_name "$member")" <<<"$down"; then rest+=("$member"); else first+=("$member"); fi
+  done
+  for member in ${first[*]:-} ${rest[*]:-}; do
+    require_ok_to_stop "$1" "$member"
+    on "$(host_of "$member")" recreate "$1" "$member" >/dev/null
+    echo "$1: $member replaced"
+  done
+}
+
+roll_cluster() { # region
+  start_renewal "$1"
+  # shellcheck disable=SC2046
+  roll_members "$1" $(members)
+  expect_members "$1"
 }
 
 all_services() { COMPOSE_PROFILES=tools,observability,object-store compose "$@"; }

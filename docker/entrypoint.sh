@@ -21,6 +21,7 @@
 #
 #   PUBLIC_URLS         URLs to which a failover sends this region's clients, separated by commas (PROXY_URLS)
 #   PROXY_URLS          the published URLs of the region's proxy (none)
+#   ALL_PROXY_URLS      overrides PROXY_URLS with those of all proxies, which an earlier image would refuse (none)
 #   START_CLOSED        true keeps a region that starts without metadata closed to clients until its refill ends (false)
 #
 # `certificates` writes REGION's certificate, its key and the CA certificate to /certs, and checks every day whether they are
@@ -32,7 +33,7 @@ ulimit -c 0
 
 region=${REGION:-standalone}
 advertised=${ADVERTISED_ADDRESS:-localhost}
-public=${PUBLIC_URLS:-${PROXY_URLS:-}}
+public=${PUBLIC_URLS:-${ALL_PROXY_URLS:-${PROXY_URLS:-}}}
 case ${START_CLOSED:-false} in
   true) closed=--closed ;;
   false) closed="" ;;

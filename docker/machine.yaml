@@ -26,8 +26,17 @@ services:
     <<: *service
     profiles: [etcd]
     mem_limit: ${ETCD_MEMORY:-2g}
-    entrypoint: etcd
+    # `etcd run` lets an empty member rejoin. An image from before 0.4.0 has only etcd itself.
+    entrypoint:
+      - sh
+      - -c
+      - >-
+        [ -x /usr/bin/etcd-3.5 ] || exec etcd "$$@";
+        exec meridian etcd run --program etcd-3.5 --previous-program etcd --new-cluster-unless /cluster/formed -- "$$@"
+      - etcd
     environment:
+      MERIDIAN_ETCD_UPGRADE: ${ETCD_UPGRADE:-false}
+      ETCD_QUOTA_BACKEND_BYTES: ${ETCD_QUOTA_BYTES:-2147483648}
       ETCD_LISTEN_METRICS_URLS: http://127.0.0.1:2381,http://${ADDRESS}:2381
       ETCD_CERT_FILE: /certs/inside/etcd.crt
       ETCD_KEY_FILE: /certs/inside/etcd.key
@@ -43,10 +52,11 @@ services:
       --listen-client-urls https://${ADDRESS}:2379 --advertise-client-urls https://${ADDRESS}:2379
       --listen-peer-urls https://${ADDRESS}:2380 --initial-advertise-peer-urls https://${ADDRESS}:2380
       --initial-cluster ${MACHINE_1}=https://${MACHINE_1}:2380,${MACHINE_2}=https://${MACHINE_2}:2380,${MACHINE_3}=https://${MACHINE_3}:2380
-    volumes: ["etcd:/data", "${CERTS:-./certs}/etcd:/certs:ro"]
+    volumes: ["etcd:/data", "cluster:/cluster", "${CERTS:-./certs}/etcd:/certs:ro"]
     healthcheck:
       <<: *check
-      test: [CMD, bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/2381 && printf "GET /health HTTP/1.0\r\n\r\n" >&3 && grep -q true <&3']
+      test: [CMD, bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/2381 && printf "GET /health?exclude=NOSPACE HTTP/1.0\r\n\r\n" >&3 && grep -q true <&3 &&
+        if [ -w /cluster ]; then : >>/cluster/formed; fi']
 
   # Until etcd has a quorum, the services below exit and Docker restarts them.
   bookie:
@@ -93,6 +103,7 @@ services:
 
 volumes:
   audit:
+  cluster:
   etcd:
   journal:
   ledgers:

@@ -63,6 +63,7 @@ overlay() { # region, networks...
   echo "networks:"
   for wan; do echo "  wan-$((++number)): $override{ external: true, name: \"meridian-wan-$wan\" }"; done
   echo "services:"
+  for service in $(members etcd); do echo "  $service: { image: \"$tools_image\" }"; done
   for service in broker-1 broker-2 meridian prometheus; do
     printf '  %s:\n    networks:\n' $service
     for ((number = 1; number <= $#; number++)); do
@@ -104,7 +105,8 @@ generate() {
 }
 
 compose() {
-  "${program[@]}" -p "$(project "$1")" -f "$docker_dir/region.yaml" -f "$generated/$1/overlay.yaml" --env-file "$generated/$1/env" "${@:2}"
+  "${program[@]}" -p "$(project "$1")" -f "$docker_dir/region.yaml" -f "$docker_dir/tools.yaml" -f "$generated/$1/overlay.yaml" \
+    --env-file "$generated/$1/env" "${@:2}"
 }
 
 setting() { # region, variable, default
@@ -152,6 +154,7 @@ remove_shared() { # flags of `down`...
     *" -v "* | *" --volumes "*)
       docker volume rm "$authority" >/dev/null 2>&1 || true
       forget_monitoring
+      rm -f "$generated/tools.env"
       ;;
   esac
 }
@@ -281,6 +284,8 @@ mesh_setting() { # variable, default
 }
 image=$(mesh_setting MERIDIAN_IMAGE meridian) authority=$(mesh_setting AUTHORITY_VOLUME meridian-cluster-authority)
 case $command in up | roll) require_image "$image" ;; esac
+choose_tools_image "$(mesh_setting TOOLS_IMAGE "$(env_value "$generated/tools.env" TOOLS_IMAGE)")"
+case $command in up | roll) if has_tools "$image"; then mkdir -p "$generated" && echo "TOOLS_IMAGE=$image" >"$generated/tools.env"; fi ;; esac
 read_topology
 admin_urls=()
 for region in "${regions[@]}"; do
@@ -319,6 +324,8 @@ case $command in
   roll)
     [ $# -eq 1 ] || usage_error "roll expects a region, e.g. roll us"
     require_region "$1"
+    require_tools
+    check_settings "$1"
     roll_cluster "$1"
     ;;
   down)

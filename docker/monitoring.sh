@@ -1,8 +1,11 @@
 # Functions that mesh.sh and site.sh use to let one Prometheus scrape several regions. See docs/guides/monitoring.md.
 # shellcheck shell=bash disable=SC2154
 
-# The processes of region.yaml that are scraped through the brokers' metrics gateway. The job is the first word of the name.
-gateway_targets=(bookie-{1,2,3,4}:8000 etcd-{1,2,3}:2381 proxy:8080)
+# Each process as JOB=ADDRESS. All but the brokers are scraped from other regions through the brokers' metrics gateway.
+fixed_targets=$(echo broker=broker-{1,2}:8080 bookie=bookie-{1,2,3,4}:8000 etcd=etcd-{1,2,3}:2381 proxy=proxy:8080 | tr ' ' ,)
+metrics_targets=$fixed_targets
+
+targets_of() { tr , '\n' <<<"$metrics_targets" | sed -nE "s/^($1)=//p"; } # jobs, separated by |
 
 # Replaces a file with standard input. Containers run as other users, so only the parent directories can keep it private.
 put_readable() { cat >"$1.$$" && chmod 644 "$1.$$" && mv "$1.$$" "$1"; }
@@ -12,7 +15,7 @@ write_shared_metrics_config() { # value of BROKER_CONFIG, file to write
   local source=$1 text
   [[ $source == /* ]] || source=$docker_dir/$source
   grep -qsE '^[A-Za-z_]+ *=' "$source" || fail "$source is not a readable broker configuration with key=value lines"
-  text=$(awk -F = -v targets="${gateway_targets[*]/#/http://}" '
+  text=$(awk -F = -v targets="$(targets_of 'bookie|etcd|proxy' | sed 's|^|http://|' | xargs)" '
     function merged(list, more,    items, count, i) {
       count = split(more, items, " ")
       for (i = 1; i <= count; i++) if (!index("," list ",", "," items[i] ",")) list = list (list == "" ? "" : ",") items[i]
@@ -36,8 +39,9 @@ write_shared_metrics_config() { # value of BROKER_CONFIG, file to write
 
 # Prints the job for another region. REGION.site has its addresses, REGION.crt its CA and REGION.token a token that it accepts.
 region_job() { # directory, region
-  local site=$1/$2.site target gateway number=0
-  gateway=$(env_value "$site" GATEWAY)
+  local site=$1/$2.site job target gateway number=0 metrics_targets
+  gateway=$(env_value "$site" GATEWAY) metrics_targets=$(env_value "$site" TARGETS)
+  metrics_targets=${metrics_targets:-$fixed_targets}
   cat <<JOB
   - job_name: "region-$2"
     scheme: https
@@ -52,9 +56,11 @@ JOB
   for target in $(env_value "$site" BROKERS | tr , ' '); do
     echo "      - { targets: [\"$target\"], labels: { job: broker, instance: \"broker-$((++number)):8080\", scrape: remote } }"
   done
-  for target in "${gateway_targets[@]}"; do
-    echo "      - { targets: [\"$gateway\"], labels: { job: ${target%%[-:]*}, instance: \"$target\", scrape: gateway,"
-    echo "          __metrics_path__: /meridian/v1/metrics, __param_target: \"$target\" } }"
+  for job in bookie etcd proxy; do
+    for target in $(targets_of $job); do
+      echo "      - { targets: [\"$gateway\"], labels: { job: $job, instance: \"$target\", scrape: gateway,"
+      echo "          __metrics_path__: /meridian/v1/metrics, __param_target: \"$target\" } }"
+    done
   done
 }
 
@@ -66,6 +72,7 @@ write_prometheus_config() { # directory that is mounted as peers/, region, URL o
   chmod a+rX "$1"
   sed -e 's|alerts\.yml|../&|; s|\[peers/\*\.yml\]|["*.yml"]|' -e "s|cluster: \"\"|cluster: \"$2\"|" \
     "$docker_dir/observability/prometheus/prometheus.yml" | while IFS= read -r line || [ -n "$line" ]; do
+    if [[ $line =~ targets:\ \[\"([a-z]+) ]]; then line="      - targets: [$(targets_of "${BASH_REMATCH[1]}" | sed 's/.*/"&"/' | paste -sd , -)]"; fi
     printf '%s\n' "$line"
     case $line in
       global:) if [ -n "$3" ]; then echo "  external_labels: { runbook: '${3//$quote/%27}' }"; fi ;;

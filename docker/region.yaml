@@ -27,12 +27,22 @@ x-check: &check { interval: "${HEALTH_INTERVAL:-5s}", timeout: 12s, start_period
 x-etcd: &etcd
   <<: *service
   mem_limit: ${ETCD_MEMORY:-2g}
-  entrypoint: etcd
+  # `etcd run` lets an empty member rejoin. An image from before 0.4.0 has only etcd itself.
+  entrypoint:
+    - sh
+    - -c
+    - >-
+      [ -x /usr/bin/etcd-3.5 ] || exec etcd "$$@";
+      exec meridian etcd run --program etcd-3.5 --previous-program etcd --new-cluster-unless /cluster/formed -- "$$@"
+    - etcd
   environment:
+    MERIDIAN_METADATA_STORE_URL: ${ETCD_URL:-etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379}
+    MERIDIAN_ETCD_UPGRADE: ${ETCD_UPGRADE:-false}
+    ETCD_QUOTA_BACKEND_BYTES: ${ETCD_QUOTA_BYTES:-2147483648}
     ETCD_DATA_DIR: /data/etcd
     ETCD_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
     ETCD_LISTEN_PEER_URLS: https://0.0.0.0:2380
-    ETCD_INITIAL_CLUSTER: etcd-1=https://etcd-1:2380,etcd-2=https://etcd-2:2380,etcd-3=https://etcd-3:2380
+    ETCD_INITIAL_CLUSTER: ${ETCD_PEERS:-etcd-1=https://etcd-1:2380,etcd-2=https://etcd-2:2380,etcd-3=https://etcd-3:2380}
     ETCD_INITIAL_CLUSTER_TOKEN: ${REGION:?name the region, as in .env.example}
     ETCD_LISTEN_METRICS_URLS: http://0.0.0.0:2381
     ETCD_CERT_FILE: /certs/inside/etcd.crt
@@ -46,10 +56,11 @@ x-etcd: &etcd
     ETCD_PEER_CERT_ALLOWED_CN: etcd
   depends_on:
     certs: { condition: service_completed_successfully }
-  # Passes when the member has a leader and a quorum.
+  # Passes when the member has a leader and a quorum. From then on, empty members no longer form a new cluster.
   healthcheck:
     <<: *check
-    test: [CMD, bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/2381 && printf "GET /health HTTP/1.0\r\n\r\n" >&3 && grep -q true <&3']
+    test: [CMD, bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/2381 && printf "GET /health?exclude=NOSPACE HTTP/1.0\r\n\r\n" >&3 && grep -q true <&3 &&
+      if [ -w /cluster ]; then : >>/cluster/formed; fi']
 
 x-bookie-config: &bookie-config ${BOOKIE_CONFIG:-./bookie.conf}:/etc/meridian/bookie.conf:ro
 
@@ -71,7 +82,7 @@ x-broker: &broker
   <<: *service
   mem_limit: ${BROKER_MEMORY:-2g}
   env_file: ${BROKER_ENV:-./none.env}
-  environment:
+  environment: &broker-environment
     MERIDIAN_LOG_FORMAT: ${LOG_FORMAT:-text}
     PUBLIC_URLS: ${PUBLIC_URLS:-}
     START_CLOSED: ${START_CLOSED:-false}
@@ -85,13 +96,31 @@ x-broker: &broker
     <<: *check
     test: [CMD, meridian, health, --local]
 
+x-proxy: &proxy
+  <<: *service
+  mem_limit: 1g
+  env_file: ${PROXY_ENV:-./none.env}
+  command: >-
+    proxy --metadata-store-url ${ETCD_URL:-etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379}
+    --tls-cert /certs/proxy@${REGION}.crt --tls-key /certs/proxy@${REGION}.key --tls-trust /certs/ca.crt
+    --max-pending-connections 512 --tls-crl /certs/revoked.crl --tls-with-brokers --admin-tls-port 8443
+    --metadata-trust /certs/inside/ca.crt --metadata-cert /certs/inside/proxy.crt --metadata-key /certs/inside/proxy.key
+  depends_on:
+    broker-1: { condition: service_healthy }
+    broker-2: { condition: service_healthy }
+  healthcheck:
+    <<: *check
+    test: [CMD, meridian, health, --local]
+  volumes: ["proxy-certs:/certs:ro"]
+  networks: [region, edge]
+
 x-task: &task
   <<: *service
   restart: "no"
   healthcheck: { disable: true }
   environment:
-    MERIDIAN_ADMIN_URL: https://proxy:8443
-    MERIDIAN_SERVICE_URL: pulsar+ssl://proxy:6651
+    MERIDIAN_ADMIN_URL: ${CLI_ADMIN_URL:-https://proxy:8443}
+    MERIDIAN_SERVICE_URL: ${CLI_SERVICE_URL:-pulsar+ssl://proxy:6651}
     MERIDIAN_TLS_TRUST: /certs/ca.crt
     MERIDIAN_TOKEN: file:///certs/admin.token
   volumes: ["admin:/certs:ro"]
@@ -109,7 +138,8 @@ x-secrets: &secrets
     ADVERTISED_ADDRESS: ${ADVERTISED_ADDRESS:-localhost}
     CA_NAME: ${CA_NAME:-}
     CERT_NAMES: "etcd-1,etcd-2,etcd-3,bookie-1,bookie-2,bookie-3,bookie-4,proxy,${REGION}-broker-1,${REGION}-broker-2,\
-      broker-1.${REGION}.internal,broker-2.${REGION}.internal"
+      broker-1.${REGION}.internal,broker-2.${REGION}.internal${MORE_CERT_NAMES:-}"
+    CERT_ADDRESSES: ${CERT_ADDRESSES:-}
   volumes:
     - authority:/authority
     - etcd-certs:/secrets/etcd
@@ -117,6 +147,7 @@ x-secrets: &secrets
     - broker-certs:/secrets/broker
     - proxy-certs:/secrets/proxy
     - admin:/secrets/admin
+    - cluster:/cluster
 
 services:
   # Issues certificates and tokens before anything starts.
@@ -138,20 +169,21 @@ services:
     depends_on:
       certs: { condition: service_completed_successfully }
 
+  # ---- the fixed members; a site has those of members.yaml instead
   etcd-1:
     <<: *etcd
     command: --name etcd-1 --advertise-client-urls https://etcd-1:2379 --initial-advertise-peer-urls https://etcd-1:2380
-    volumes: ["etcd-1:/data", "etcd-certs:/certs:ro"]
+    volumes: ["etcd-1:/data", "cluster:/cluster", "etcd-certs:/certs:ro"]
 
   etcd-2:
     <<: *etcd
     command: --name etcd-2 --advertise-client-urls https://etcd-2:2379 --initial-advertise-peer-urls https://etcd-2:2380
-    volumes: ["etcd-2:/data", "etcd-certs:/certs:ro"]
+    volumes: ["etcd-2:/data", "cluster:/cluster", "etcd-certs:/certs:ro"]
 
   etcd-3:
     <<: *etcd
     command: --name etcd-3 --advertise-client-urls https://etcd-3:2379 --initial-advertise-peer-urls https://etcd-3:2380
-    volumes: ["etcd-3:/data", "etcd-certs:/certs:ro"]
+    volumes: ["etcd-3:/data", "cluster:/cluster", "etcd-certs:/certs:ro"]
 
   bookie-1:
     <<: *bookie
@@ -209,23 +241,11 @@ services:
       edge: {}
 
   proxy:
-    <<: *service
+    <<: *proxy
     extends: { file: "ports/${PORT_SET:-all}.yaml", service: proxy }
-    mem_limit: 1g
-    env_file: ${PROXY_ENV:-./none.env}
-    command: >-
-      proxy --metadata-store-url etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379
-      --tls-cert /certs/proxy@${REGION}.crt --tls-key /certs/proxy@${REGION}.key --tls-trust /certs/ca.crt
-      --max-pending-connections 512 --tls-crl /certs/revoked.crl --tls-with-brokers --admin-tls-port 8443
-      --metadata-trust /certs/inside/ca.crt --metadata-cert /certs/inside/proxy.crt --metadata-key /certs/inside/proxy.key
-    depends_on:
-      broker-1: { condition: service_healthy }
-      broker-2: { condition: service_healthy }
-    healthcheck:
-      <<: *check
-      test: [CMD, meridian, health, --local]
-    volumes: ["proxy-certs:/certs:ro"]
-    networks: [region, edge]
+    environment:
+      MERIDIAN_LOG_FORMAT: ${LOG_FORMAT:-text}
+      MERIDIAN_MEMBER_NAME: proxy
 
   # Creates the first namespace unless it exists.
   init:
@@ -241,13 +261,14 @@ services:
         meridian namespaces set-deduplication "$$0" --enable
         meridian namespaces set-retention "$$0" --time 1d --size 1G
       - ${NAMESPACE:-demo/orders}
+  # ---- end
 
   # The CLI, as the superuser: docker compose ... run --rm meridian lag
   meridian:
     <<: *task
     profiles: [tools]
     command: --help
-    networks: [region, wan-1, wan-2]
+    networks: [region, edge, wan-1, wan-2]
 
   # Injects faults: docker compose ... run --rm chaos pause broker-1. It mounts the Docker socket, which gives it root on the host.
   chaos:
@@ -306,11 +327,14 @@ volumes:
   broker-certs:
   proxy-certs:
   admin:
-  audit-1:
-  audit-2:
+  # Records that etcd has formed its cluster.
+  cluster:
   objects:
   prometheus:
   grafana:
+  # ---- the fixed members
+  audit-1:
+  audit-2:
   etcd-1:
   etcd-2:
   etcd-3:
@@ -322,6 +346,7 @@ volumes:
   ledgers-2:
   ledgers-3:
   ledgers-4:
+  # ---- end
   # The CA and the token key. Regions that use the same volume trust each other's certificates and tokens.
   authority:
     name: ${AUTHORITY_VOLUME:-meridian-cluster-authority}

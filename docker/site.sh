@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs one site on this host: a cluster with its own CA and token key that publishes TLS ports only. See docs/two-sites.md.
+# Runs one site: a cluster with its own CA and token key that publishes TLS ports only. See docs/two-sites.md.
 #
 #   docker/site.sh up REGION ADDRESS     start the site; ADDRESS is the DNS name or IPv4 address that others connect to
 #   docker/site.sh up                    start it again with the saved settings; running containers are kept
@@ -10,26 +10,42 @@
 #   docker/site.sh restore FILE --metadata    also restore the metadata, and start the site; its bookies must have their data
 #   docker/site.sh token ROLE [LIFETIME] print a token for an application, valid for 30d by default
 #   docker/site.sh renew                 replace all certificates and the superuser's token, without a restart
+#   docker/site.sh rotate [add|retire|replace KEY...]   show or rotate token-key, ca and internal-ca; see docs/guides/certificates.md
+#   docker/site.sh revoke --id ID | --token-file FILE | --role ROLE   revoke tokens; the site's own are replaced first
 #   docker/site.sh meridian ARGUMENTS    run the CLI inside the site as its superuser, e.g. meridian doctor
 #   docker/site.sh share-metrics [LIFETIME]   let another site's Prometheus scrape this site, with a token (default 365d)
 #   docker/site.sh monitor REGION ADDRESS CA_FILE [TOKEN_FILE]   make this site's Prometheus scrape another site; without the
 #                                        token from its share-metrics, only its link and broker totals
-#   docker/site.sh roll                  replace one container at a time, e.g. for an upgrade
+#   docker/site.sh members               list the etcd members, bookies, brokers and proxies with their hosts and ports
+#   docker/site.sh add bookie|broker|proxy [HOST]   add a member, by default on this host
+#   docker/site.sh remove MEMBER         remove a bookie, a broker or a proxy; a bookie's ledgers are copied first
+#   docker/site.sh replace MEMBER        start a member again with empty volumes, e.g. etcd-2 or bookie-3 after a disk failure
+#   docker/site.sh add host ADDRESS...   spread the site over further hosts, which this host reaches over SSH
+#   docker/site.sh replace host OLD [NEW]   set up the members of a lost host on an empty one
+#   docker/site.sh roll                  check the settings, and replace one container at a time, e.g. for an upgrade
+#   docker/site.sh upgrade-etcd FILE     back up the site to FILE, and upgrade etcd from 3.4 to 3.5, which cannot be undone
 #   docker/site.sh down [-v]             stop the site; -v also deletes its data, keys and settings
 #   docker/site.sh compose ARGUMENTS     run any Compose command, e.g. compose logs broker-1
 #
 # The settings are saved in site/site.env, and the operator's credentials in site/credentials. `up` and `roll` also save the
 # variables of docker/.env.example that are set in the environment. SITE_DIR selects a directory other than site/.
+# A member is stopped only if `meridian ok-to-stop` agrees within STOP_TIMEOUT (2m).
 set -euo pipefail
 . "$(dirname "$0")/cluster.sh"
 . "$docker_dir/monitoring.sh"
 . "$docker_dir/backup.sh"
+. "$docker_dir/credentials.sh"
+. "$docker_dir/layout.sh"
+. "$docker_dir/members.sh"
+. "$docker_dir/hosts.sh"
 
 site_dir=${SITE_DIR:-$(dirname "$docker_dir")/site}
 [[ $site_dir == /* ]] || site_dir=$PWD/$site_dir
 settings=$site_dir/site.env
 # These follow from the region and the address, so the environment must not override them.
-unset REGION ADVERTISED_ADDRESS WAN_1 WAN_2 AUTHORITY_VOLUME PORT_SET PROMETHEUS_PEERS
+unset REGION ADVERTISED_ADDRESS WAN_1 WAN_2 AUTHORITY_VOLUME PORT_SET PROMETHEUS_PEERS MEMBERS REVISION
+# Only `upgrade-etcd` sets this, after its backup.
+unset ETCD_UPGRADE
 # A site keeps these files in its directory, where a backup finds them.
 unset BROKER_ENV BOOKIE_ENV PROXY_ENV WITNESS_ENV
 
@@ -42,12 +58,13 @@ variables_file() { # role
 }
 
 compose() {
-  local file=region.yaml
-  if is_witness; then file=witness.yaml; fi
+  local file=$site_dir/compose.yaml
+  if is_witness; then file=$docker_dir/witness.yaml; fi
   BROKER_ENV=$(variables_file broker) BOOKIE_ENV=$(variables_file bookie) PROXY_ENV=$(variables_file proxy) \
     WITNESS_ENV=$(variables_file witness) \
     PROMETHEUS_PEERS=$site_dir/prometheus PROMETHEUS_CONFIG=$(setting PROMETHEUS_CONFIG peers/config.yaml) \
-    "${program[@]}" -p "$(project "$1")" -f "$docker_dir/$file" --env-file "$settings" "${@:2}"
+    "${program[@]}" -p "$(project "$1")" --project-directory "$docker_dir" -f "$file" -f "$docker_dir/tools.yaml" \
+    --env-file "$settings" "${@:2}"
 }
 
 setting() { # variable, [default]
@@ -65,9 +82,11 @@ save() { # variable, value
 
 save_environment() {
   local variable
-  for variable in $(sed -n '/^# ---- machine.yaml/q; s/^#\{0,1\}\([A-Z][A-Z_0-9]*\)=.*/\1/p' "$docker_dir/.env.example"); do
+  for variable in $(sed -n '/^# ---- set by site.sh/q; s/^#\{0,1\}\([A-Z][A-Z_0-9]*\)=.*/\1/p' "$docker_dir/.env.example"); do
     if [ -n "${!variable+set}" ]; then save "$variable" "${!variable}"; fi
   done
+  # An image without the tools is not worth keeping when Meridian's image changes.
+  has_tools "$tools_image" || save TOOLS_IMAGE ""
 }
 
 check_address() {
@@ -83,20 +102,18 @@ configure() { # region, address, [witness]
   check_address "$2"
   if [ ! -f "$settings" ]; then
     mkdir -p "$site_dir/prometheus"
-    # public/default always exists, so the service `init` creates no demo namespace.
     cat >"$settings" <<SETTINGS
-# Settings of this site; docker/.env.example describes them. Apply a change with \`docker/site.sh up\` or \`roll\`.
+# Settings of this site; docker/.env.example describes them. Apply a change with \`docker/site.sh roll\`.
 REGION=$1
 PORT_SET=tls
 PORTS=
 PUBLISH_ADDRESS=0.0.0.0
 AUTHORITY_VOLUME=$(project "$1")_authority
 CA_NAME=Meridian CA $1
-NAMESPACE=public/default
 WAN_1=site-$1-1
 WAN_2=site-$1-2
 SETTINGS
-    if [ -n "${3:-}" ]; then save SITE_KIND witness; fi
+    if [ -n "${3:-}" ]; then save SITE_KIND witness; else save MEMBERS "$fixed_members,proxy-2"; fi
   fi
   if is_witness; then
     [ -n "${3:-}" ] || fail "$site_dir belongs to a witness; use \`$0 witness NAME ADDRESS\`, or set SITE_DIR to another directory"
@@ -105,6 +122,8 @@ SETTINGS
   fi
   [ "$(setting REGION)" = "$1" ] ||
     fail "$site_dir belongs to region $(setting REGION), not $1; set SITE_DIR to another directory, or delete that site with \`down -v\`"
+  [[ $(setting MEMBERS) != *@* || $(setting ADVERTISED_ADDRESS) == "$2" ]] ||
+    fail "this host of the site is $(setting ADVERTISED_ADDRESS), not $2; to move its members, use \`$0 replace host\`"
   save ADVERTISED_ADDRESS "$2"
 }
 
@@ -112,6 +131,35 @@ load() {
   [ -f "$settings" ] || fail "there is no site in $site_dir; create one with \`$0 up REGION ADDRESS\`"
   region=$(setting REGION) address=$(setting ADVERTISED_ADDRESS) image=$(setting MERIDIAN_IMAGE meridian)
   require_docker
+  choose_tools_image "$(setting TOOLS_IMAGE)"
+  is_witness || apply_layout
+}
+
+require_images() {
+  require_image "$image"
+  choose_tools_image "$tools_image"
+  require_image "$tools_image"
+}
+
+stop_site() { # flags of `down`...
+  local host member
+  if [ $# -gt 0 ]; then require_all_hosts; else survey_hosts; fi
+  # The last broker needs the other hosts' bookies and etcd to hand its namespaces over.
+  [[ $layout != *@* ]] || for member in $(members broker); do if_reachable remove_container "$member"; done
+  for host in $(hosts | tail -n +2) "$address"; do
+    if is_reachable "$host"; then on "$host" stop_host "$@"; fi
+  done
+  [ -z "$unreachable" ] || fail "failed to reach$unreachable, whose containers may still run"
+}
+
+stop_host() { # flags of `down`...
+  stop_cluster "$region" "$@"
+  [ $# -gt 0 ] || return 0
+  # Removed members can have left volumes.
+  docker volume ls -q -f "label=com.docker.compose.project=$(project "$region")" | xargs -r docker volume rm >/dev/null
+  rm -rf "$settings" "$site_dir"/{broker-metrics,restored-broker,restored-bookie}.conf "$site_dir"/{credentials,prometheus,compose.yaml}
+  rm -f "$site_dir"/{broker,bookie,proxy,witness}.env
+  echo "$region: data, keys and settings deleted"
 }
 
 configure_prometheus() { write_prometheus_config "$site_dir/prometheus" "$region" "$(setting RUNBOOK_URL)"; }
@@ -130,28 +178,27 @@ export_credentials() (
 print_next_steps() {
   cat <<STEPS
 
-Site $region is up. It is safe to run this command again.
-Open these TCP ports of $address:
-  $(port BROKER_1_TLS_PORT 6661), $(port BROKER_2_TLS_PORT 6671)        to the other sites and to operators
-  $(port PULSAR_TLS_PORT 6651)              to clients and to operators
-  $(port ADMIN_TLS_PORT 8443), $(port BROKER_1_ADMIN_TLS_PORT 8444), $(port BROKER_2_ADMIN_TLS_PORT 8445)  to operators
+Site $region is up. Open these TCP ports:
+  to the other sites and to operators  $(listed @HOST@:@PULSAR@ broker)
+  to clients and to operators          $(listed @HOST@:@PULSAR@ proxy)
+  to operators                         $(listed @HOST@:@ADMIN@ "proxy broker")
 Then run on your workstation:
   scp -r $address:$(printf %q "$site_dir")/credentials/. $region
-  meridian context add $region --admin-url https://$address:$(port ADMIN_TLS_PORT 8443) \\
-    --service-url pulsar+ssl://$address:$(port PULSAR_TLS_PORT 6651) --token-file $region/admin.token --tls-trust $region/ca.crt
-Console: https://$address:$(port ADMIN_TLS_PORT 8443)/console/
+  meridian context add $region --admin-url https://$(listed @HOST@:@ADMIN@ proxy) \\
+    --service-url ${ALL_PROXY_URLS%,https:*} --token-file $region/admin.token --tls-trust $region/ca.crt
+Console: ${PROXY_URLS#*,}/console/
   Import $region/ca.crt into your browser, and sign in with the token in $region/admin.token.
 STEPS
 }
 
 start_witness() {
   load
+  require_images
   save_environment
-  require_image "$image"
   issue_secrets "$region"
   echo "$region: certificates and tokens ready"
   start_services "$region" witness witness
-  quietly compose "$region" up -d --no-deps renewal || fail "$region: failed to start the certificate renewal service"
+  start_renewal "$region"
   export_credentials
   cat <<STEPS
 
@@ -181,7 +228,9 @@ start_containers() { # [options], [services...]
 
 report_closure() { # whether this command has asked for a closed start
   [ "$(setting START_CLOSED)" = true ] || return 0
-  if ! docker exec "$(container "$region" proxy)" bash -c ': </dev/tcp/127.0.0.1/6651' 2>/dev/null; then
+  local proxy
+  proxy=$(members proxy | sed -n 1p)
+  if ! on "$(host_of "$proxy")" compose "$region" exec -T "$proxy" bash -c ': </dev/tcp/127.0.0.1/6651' 2>/dev/null; then
     cat <<STEPS
 
 Site $region is closed to clients. It opens when you have refilled each namespace from your workstation:
@@ -195,7 +244,7 @@ STEPS
 
 share_metrics() { # lifetime
   local token
-  token=$(create_token "$(setting AUTHORITY_VOLUME)" "$image" monitor "$1")
+  token=$(create_token "$(setting AUTHORITY_VOLUME)" "$tools_image" monitor "$1")
   chmod go-rwx "$site_dir"
   write_shared_metrics_config "$(setting BROKER_CONFIG broker.conf)" "$site_dir/broker-metrics.conf"
   save BROKER_CONFIG "$site_dir/broker-metrics.conf"
@@ -207,7 +256,9 @@ share_metrics() { # lifetime
 $region: the broker settings are now in $site_dir/broker-metrics.conf. The first time, apply them with \`$0 roll\`.
 The brokers' metrics then require a token. Copy ca.crt and monitor.token (valid for $1) from $site_dir/credentials
 to each site that monitors this one, and run there:
-  docker/site.sh monitor $region $address ca.crt monitor.token
+  BROKERS=$(listed @HOST@:@ADMIN@ broker) \\
+    TARGETS=$metrics_targets \\
+    docker/site.sh monitor $region $address ca.crt monitor.token
 STEPS
 }
 
@@ -228,6 +279,7 @@ monitor() { # region, address, CA file, [token file]
     # A new token for the same address keeps the ports that were edited.
     [[ $(env_value "$file" GATEWAY) == "$2":* ]] ||
       printf '%s\n' "BROKERS=$first,$second" "GATEWAY=$2:$(port ADMIN_TLS_PORT 8443)" | put_readable "$file"
+    [ -z "${TARGETS:-}" ] || printf '%s\n' "BROKERS=${BROKERS:-$first,$second}" "TARGETS=$TARGETS" >>"$file"
     rm -f "$peer.yml"
   else
     file=$peer.yml
@@ -247,6 +299,7 @@ if is_witness; then
     "up ") command=witness && set -- "$(setting REGION)" "$(setting ADVERTISED_ADDRESS)" ;;
     "backup "* | "restore "*) fail "a witness is never backed up or restored: start it empty, and run \`meridian join\` again" ;;
     "share-metrics "* | "monitor "*) fail "a witness has no Prometheus; the sites report whether it answers" ;;
+    "members "* | "add "* | "remove "* | "replace "* | "upgrade-etcd "*) fail "$command does not apply to a witness, which is one process" ;;
     "up "*--closed*) usage_error "--closed does not apply to a witness" ;;
   esac
 fi
@@ -267,11 +320,13 @@ case $command in
     [ $# -eq 0 ] || [ $# -eq 2 ] || usage_error "up expects a region and an address, e.g. up us us.example.com"
     [ $# -eq 0 ] || configure "$1" "$2"
     load
+    survey_hosts
+    require_images
     save_environment
-    require_image "$image"
     if is_running "$region"; then echo "$region: already running; starting only what is stopped or has changed"; fi
     issue_secrets "$region"
     echo "$region: certificates and tokens ready"
+    share_site
     start_cluster "$region"
     export_credentials
     print_next_steps
@@ -291,7 +346,7 @@ case $command in
   token)
     [ $# -eq 1 ] || [ $# -eq 2 ] || usage_error "token expects a role and optionally a lifetime, e.g. token shop 90d"
     load
-    create_token "$(setting AUTHORITY_VOLUME)" "$image" "$@"
+    create_token "$(setting AUTHORITY_VOLUME)" "$tools_image" "$@"
     ;;
   renew)
     [ $# -eq 0 ] || usage_error "renew expects no arguments"
@@ -299,10 +354,46 @@ case $command in
     issue_secrets "$region" force
     echo "$region: certificates replaced; running processes reload them within seconds"
     export_credentials
+    distribute_secrets
     ;;
   meridian)
     load
-    if [ "${1:-}" = metadata ]; then metadata_command "${@:2}"; else run_cli "$region" "$@"; fi
+    case $(setting SITE_KIND)${1:-} in
+      metadata) metadata_command "${@:2}" ;;
+      etcd | members | ok-to-stop) with_store "$@" ;;
+      *) run_cli "$region" "$@" ;;
+    esac
+    ;;
+  rotate)
+    load
+    rotate_keys "$@"
+    ;;
+  revoke)
+    load
+    revoke_tokens "$@"
+    ;;
+  members)
+    [ $# -eq 0 ] || usage_error "members expects no arguments"
+    load
+    print_members
+    ;;
+  add | remove | replace)
+    load
+    require_tools
+    is_running "$region" || fail "$region is not running; run \`$0 up\` first"
+    survey_hosts
+    change_members "$command" "$@"
+    ;;
+  upgrade-etcd)
+    [[ $# -eq 1 && $1 != -* ]] || usage_error "upgrade-etcd expects a file name for the backup, e.g. upgrade-etcd us.backup"
+    load
+    require_tools
+    upgrade_etcd "$1"
+    ;;
+  # How site.sh on another host of the site calls a function here.
+  on-this-host)
+    load
+    "$@"
     ;;
   share-metrics)
     [ $# -le 1 ] || usage_error "share-metrics expects at most the lifetime of the token, e.g. share-metrics 90d"
@@ -318,24 +409,24 @@ case $command in
   roll)
     [ $# -eq 0 ] || usage_error "roll expects no arguments"
     load
-    require_image "$image"
-    save_environment
+    require_images
     if is_witness; then
       quietly compose "$region" rm --stop --force witness renewal
       start_witness
     else
+      require_tools
+      require_all_hosts
+      check_settings "$region"
+      save_environment
+      issue_secrets "$region"
+      share_site
       roll_cluster "$region"
     fi
     ;;
   down)
     case "$*" in "" | -v | --volumes) ;; *) usage_error "down expects -v or no arguments" ;; esac
     load
-    stop_cluster "$region" "$@"
-    if [ $# -gt 0 ]; then
-      rm -rf "$settings" "$site_dir"/{broker-metrics,restored-broker,restored-bookie}.conf "$site_dir/credentials" "$site_dir/prometheus"
-      rm -f "$site_dir"/{broker,bookie,proxy,witness}.env
-      echo "$region: data, keys and settings deleted"
-    fi
+    stop_site "$@"
     ;;
   compose)
     load

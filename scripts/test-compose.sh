@@ -184,7 +184,7 @@ fi
 venv=.build/interop-venv
 quietly "installing pulsar-client" scripts/venv.sh
 
-export PYTHONPATH=$PWD/Tests/Interop
+export RUNTIME_IMAGE PYTHONPATH=$PWD/Tests/Interop
 # The workstation of docs/two-sites.md needs a binary on the host.
 if [ -z "${MERIDIAN_BIN:-}" ]; then
   container=$(docker create "$MERIDIAN_IMAGE")

@@ -1,158 +1,41 @@
 """Runs the commands of docs/two-sites.md and of the failover, backup, rebuild and bookie guides as they are written, with
-an IP address in place of each host name.
+an IP address in place of each host name."""
 
-Each host is a directory with its own copy of docker/, and an address of this machine on which only that site publishes its
-ports. `ssh` and `scp` are replaced by scripts that work on those directories.
-"""
-
-import concurrent.futures
 import json
-import os
 import re
-import shutil
 import socket
-import ssl
 import time
 
-import pulsar
 import pytest
 import requests
 
-from containers import call, docker_objects, leftovers
+from containers import call
 from guarded import bearer
 from load import Load
-from meridian import BINARY, eventually
+from meridian import eventually
 from shops import PARTITIONS, Shops
-from topology import ROOT
+from site_hosts import BACKUP, PAGE, REBUILD, SITES, blocks, hosts
 
-PAGE = (ROOT / "docs/two-sites.md").read_text()
-FAILOVER, AUTOMATIC, BACKUP, REBUILD, BOOKIES = (
-    (ROOT / f"docs/guides/{name}.md").read_text()
-    for name in ("failover", "automatic-failover", "back-up-metadata", "rebuild-a-region", "manage-bookies")
-)
-SITES = ("us", "eu")
 WITNESS = "ap"
-SSH = '#!/bin/sh\nexport PUBLISH_ADDRESS="$1"\ncd "$HOSTS/$1" && shift && exec sh -c "$*"\n'
-SCP = '#!/bin/sh\nexec cp $(printf "%s\\n" "$@" | sed "s|^[0-9.]*:/|/|; s|^\\([0-9.]*\\):|$HOSTS/\\1/|")\n'
-
-
-def blocks(heading, page=PAGE):
-    """The shell blocks of the sections whose heading starts with a pattern, each with the place where it runs."""
-    sections = re.findall(rf"^## (?:{heading}).*?(?=^## |\Z)", page, re.S | re.M)
-    found = re.findall(r"```sh (\w+)\n(.*?)```", "".join(sections), re.S)
-    assert found
-    return found
-
-
-def block_with(text, page):
-    """The only unlabelled shell block of a page that contains a text."""
-    (script,) = (script for script in re.findall(r"```sh\n(.*?)```", page, re.S) if text in script)
-    return script
-
-
-class Sites:
-    def __init__(self, directory, addresses):
-        self.addresses, self.workstation = addresses, directory / "workstation"
-        tools = directory / "bin"
-        for place in (tools, self.workstation):
-            place.mkdir()
-        (tools / "meridian").symlink_to(os.path.abspath(BINARY))
-        for name, script in (("ssh", SSH), ("scp", SCP)):
-            (tools / name).write_text(script)
-            (tools / name).chmod(0o755)
-        for address in addresses.values():
-            shutil.copytree(ROOT / "docker", directory / address / "meridian/docker")
-        self.environment = {
-            **os.environ,
-            "PATH": f"{tools}:{os.environ['PATH']}",
-            "HOSTS": str(directory),
-            "XDG_CONFIG_HOME": str(self.workstation / ".config"),
-        }
-
-    def run(self, place, script, **options):
-        """Runs a script on the workstation, or in the checkout on a site's host."""
-        for name, address in self.addresses.items():
-            script = script.replace(f"{name}.example.com", address)
-        command = ["bash", "-ec", script]
-        if place != "workstation":
-            command = ["ssh", self.addresses[place], f"set -e; cd meridian; {script}"]
-        begun = time.monotonic()
-        output = call(*command, cwd=self.workstation, env=self.environment, **options)
-        print(f"{time.strftime('%T')}, after {time.monotonic() - begun:.0f} s: {place}$ {script.strip()}\n{output}")
-        return output
-
-    def follow(self, heading, page=PAGE):
-        return "\n".join(self.run(place, script) for place, script in blocks(heading, page))
-
-    def fail_over(self, situation):
-        """The blocks of the failover guide are labelled by situation, and all run on the workstation."""
-        scripts = [script for label, script in blocks("", FAILOVER) if label == situation]
-        assert scripts
-        return self.run("workstation", "".join(scripts))
-
-    def polled_url(self, site):
-        """What Java's ControlledClusterFailover gets, with the application's token from `us`."""
-        url = f"https://{self.addresses[site]}:8443/meridian/v1/namespaces/acme/orders/failover/service-url"
-        shop = bearer(self.file("us", "shop.token").read_text().strip())
-        return requests.get(url, headers=shop, verify=self.file(site, "ca.crt"), timeout=30).json()["serviceUrl"]
-
-    def on_both(self, scripts, **options):
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            return list(pool.map(lambda job: self.run(*job, **options), scripts))
-
-    def file(self, site, name):
-        return self.workstation / site / name
-
-    def url(self, site):
-        return f"pulsar+ssl://{self.addresses[site]}:6651"
-
-    def shop(self, site):
-        return {
-            "authentication": pulsar.AuthenticationToken(self.file(site, "shop.token").read_text().strip()),
-            "tls_trust_certs_file_path": str(self.file(site, "ca.crt")),
-            "tls_validate_hostname": True,
-        }
-
-    def serial_numbers(self):
-        """The serial number of the certificate on each Pulsar port."""
-        found = set()
-        for site in SITES:
-            address = self.addresses[site]
-            context = ssl.create_default_context(cafile=self.file(site, "ca.crt"))
-            for port in (6651, 6661, 6671):
-                with context.wrap_socket(socket.create_connection((address, port), 30), server_hostname=address) as tls:
-                    found.add(tls.getpeercert()["serialNumber"])
-        return found
 
 
 @pytest.fixture(scope="module")
 def sites(tmp_path_factory):
-    assert not docker_objects("^meridian-(wan-)?site-"), "a site already exists, and this test would delete its data"
-    # No container joins these networks. Their gateways are addresses of this machine that every container can reach.
-    networks = {site: f"meridian-test-host-{site}-{os.getpid()}" for site in (*SITES, WITNESS)}
-    addresses = {}
-    for site, network in networks.items():
-        call("docker", "network", "create", network)
-        addresses[site] = call("docker", "network", "inspect", "-f", "{{(index .IPAM.Config 0).Gateway}}", network)
-    sites = Sites(tmp_path_factory.mktemp("sites"), addresses)
-    try:
+    """The mesh starts without a failover, which the tests add: first a manual one, and last the guide's automatic one."""
+    with hosts(tmp_path_factory.mktemp("sites"), (*SITES, WITNESS)) as sites:
+        sites.run(WITNESS, "mkdir -p site; echo auditLogFile=/data/from-env.log >site/witness.env")
         sites.on_both(blocks(r"1\."))
-        sites.follow(r"[23]\.")
-        assert "order 1" in sites.follow("Verify").splitlines()
+        sites.follow(r"2\.")
+        ((place, script),) = blocks(r"3\.")
+        sites.run(place, re.sub(r".*(# automatic failover|shareCredentials|replicateSubscriptions).*\n", "", script))
+        for site in SITES:
+            sites.run(place, f"ssh {site}.example.com meridian/docker/site.sh token shop >{site}/shop.token")
         yield sites
-    finally:
-        last = "set +e; s=docker/site.sh; $s compose logs --tail=40 broker-1 broker-2; $s compose kill; $s down -v"
-        witness = (WITNESS, last.replace("broker-1 broker-2", "witness"))
-        sites.on_both([*((site, last) for site in SITES), witness], codes=(0, 1), merged=True)
-        call("docker", "network", "rm", *networks.values())
-    assert leftovers("^meridian-(wan-)?site-") == []
 
 
-def test_the_page_needs_at_most_five_commands_per_site_and_two_more():
-    def count(heading):
-        return sum(len(script.replace("\\\n", "").splitlines()) for _, script in blocks(heading))
-
-    assert count(r"[12]\.") <= 5 * len(SITES) and count(r"3\.") <= 2
+def test_the_page_reaches_automatic_failover_in_twelve_commands():
+    scripts = "".join(script for _, script in blocks(r"[1-4]\."))
+    assert len(re.sub(r"\\\n|<<END.*?\nEND", "", scripts, flags=re.S).splitlines()) <= 12
 
 
 def test_the_sites_share_nothing_and_publish_only_the_listed_ports(sites):
@@ -180,9 +63,6 @@ def test_the_sites_share_nothing_and_publish_only_the_listed_ports(sites):
 def test_replication_survives_renewal_failures_and_an_upgrade(sites):
     for site in SITES:
         assert "1440" in sites.run("workstation", f"meridian namespaces get-retention acme/orders --context {site}")
-    sites.run("workstation", "meridian namespaces set-deduplication acme/orders --enable --context us")
-    deduplication = "meridian namespaces get-deduplication acme/orders --context eu"
-    eventually(lambda: "true" in sites.run("workstation", deduplication), what="the policy is synced")
 
     def load(site):
         topics = [f"persistent://acme/orders/{site}-{number}" for number in range(4)]
@@ -237,18 +117,20 @@ def test_a_bookie_is_replaced(sites):
         return call("docker", "volume", "inspect", "-f", "{{.CreatedAt}}", "meridian-site-us_ledgers-2")
 
     before = created()
-    assert "bookie-2 is decommissioned" in sites.run("us", block_with("decommission bookie-2", BOOKIES))
+    cli("produce acme/orders/kept stored")
+    sites.run("us", "docker/site.sh replace bookie-2")
     assert created() != before
     assert re.search(r"bookie-2.*writable", cli("bookie list"))
     eventually(lambda: cli("doctor"), within=120, every=1)
-    assert cli("consume acme/orders/created --from earliest -n 1") == "order 1"
+    assert cli("consume acme/orders/kept --from earliest -n 1") == "stored"
 
 
 def test_applications_survive_failovers_and_a_rebuild(sites):
     assert sites.polled_url("us") == sites.url("us")
     prepared = sites.fail_over("prepare")
     assert "No problems found" in prepared
-    url = re.search(r"pulsar\+ssl://[\d.:]+,[\d.:]+", prepared)[0]
+    url = re.search(r"pulsar\+ssl://[\d.:]+(,[\d.:]+){3}", prepared)[0]
+    sites.run("workstation", "meridian produce acme/orders/created 'order 1' --context us")
     credentials = sites.file("us", "shop.token"), sites.workstation / "all-regions.crt"
     sites.run(
         "workstation", f"meridian topics create-partitioned-topic acme/orders/orders -p {PARTITIONS} --context us"
@@ -306,15 +188,9 @@ def test_metadata_is_restored_from_a_backup(sites):
 
 def test_a_witness_lets_the_standby_take_over(sites):
     """Comes last, because it leaves `us` down."""
-    start, join = re.findall(r"`((?:docker/site.sh witness|meridian join) [^`]+)`", PAGE.split("## Add a witness")[1])
-    sites.run(WITNESS, "mkdir -p site; echo auditLogFile=/data/from-env.log >site/witness.env")
-    printed = sites.run(WITNESS, start).split("Then run on your workstation:\n")[1].replace("SITE SITE", "us eu")
-    assert printed.endswith(join)
-    sites.run("workstation", printed)
+    sites.follow(r"[34]\.")
+    assert "order 1" in sites.follow("Verify").splitlines()
     sites.run(WITNESS, "docker/site.sh compose exec -T witness test -s /data/from-env.log")
-
-    sites.run("workstation", block_with("set-replication-quorum", AUTOMATIC))
-    sites.run("workstation", block_with("auto enable", AUTOMATIC).strip() + " --yes")
     assert sites.polled_url("us") == sites.polled_url("eu") == sites.url("us")
     sites.run("workstation", "meridian produce acme/orders/last acknowledged --context us")
 

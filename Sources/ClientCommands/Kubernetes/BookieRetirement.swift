@@ -67,7 +67,7 @@ struct BookieRetirement {
       }
       left += count
       if status["isDone"].isTrue {
-        print("\(bookie) was down, so the region has forgotten it; delete its volume claims before you add it again")
+        print("\(bookie) was down, so the region has forgotten it; delete its volumes before you add it again")
       }
     }
     return left

@@ -5,7 +5,7 @@ import EventLoops
 
 /// Verbs of `meridian ledgers` about where bookies are, and whether they stay.
 enum BookieServiceVerbs {
-  static let all: [any ParsableCommand.Type] = [Decommission.self, Recommission.self, SetRack.self]
+  static let all: [any ParsableCommand.Type] = [Decommission.self, DrainVerb.self, Recommission.self, SetRack.self]
 
   /// A bookie of the region.
   struct Target: ParsableArguments {

@@ -67,6 +67,7 @@ struct ProxyCommand: AsyncParsableCommand {
       """)
   var greetingTimeout = 20
   @Flag(help: "Acknowledge that authentication is off, and shorten the startup warning.") var insecure = false
+  @Flag(help: "Check the flags and the environment variables, and exit.") var check: Bool = false
   @Option(help: "Log level: trace, debug, info, notice, warning or error.") var logLevel = "info"
   @OptionGroup var metadata: MetadataTLSOptions
 
@@ -139,6 +140,7 @@ struct ProxyCommand: AsyncParsableCommand {
     for text in forward {
       try Arguments.read("--forward", text) { text throws(InputError) in try proxy.forward(text) }
     }
+    if check { return }
     let parts: Assembly
     do {
       parts = try await proxy.start(

@@ -1,0 +1,1 @@
+from drills import site  # noqa: F401
