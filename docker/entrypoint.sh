@@ -83,7 +83,7 @@ fi
 
 case "${1:-standalone} ${2:-}" in
   "standalone "*) ;;
-  "secrets "*) exec "$(dirname "$0")/secrets.sh" "${2:-}" ;;
+  "secrets "*) shift && exec "$(dirname "$0")/secrets.sh" "$@" ;;
   "broker "*)
     shift
     exec meridian broker ${MERIDIAN_CONFIG:+--config "$MERIDIAN_CONFIG"} ${public:+--public-urls "$public"} $closed "$@"

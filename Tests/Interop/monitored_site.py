@@ -38,10 +38,12 @@ class MonitoredSite(Processes):
     def address(self, service):
         return f"127.0.0.1:{self.ports[service][3]}"
 
-    def script(self, name, *arguments):
+    def script(self, name, *arguments, check=True):
         variables = {"REGION": self.name, "CA_NAME": self.name, "SECRETS": self.secrets, "SITE_DIR": self.site}
         variables |= {"AUTHORITY": self.directory / "authority", "PATH": f"{self.directory}/bin:{os.environ['PATH']}"}
-        subprocess.run([ROOT / "docker" / name, *arguments], env=os.environ | variables, check=True, timeout=120)
+        return subprocess.run(
+            [ROOT / "docker" / name, *arguments], env=os.environ | variables, check=check, timeout=120
+        )
 
     def cli(self, *arguments, **options):
         return run(*arguments, "--context", self.name, **options)

@@ -7,6 +7,7 @@ import json
 import signal
 import ssl
 import threading
+import time
 
 import pytest
 
@@ -152,6 +153,58 @@ def test_keys_are_never_replaced(api):
     del api.objects["secrets/p-authority"]
     assert "restore it from a backup" in api.secrets(code=1)
     assert "secrets/p-authority" not in api.objects
+
+
+def rotate(api, *generations, code=0):
+    return api.secrets("--reload-time=0s", *[f"--generations={wanted}" for wanted in generations], code=code)
+
+
+def test_keys_follow_their_generations(api):
+    api.secrets()
+    old, added = api.get("authority", "ca.crt"), (api.directory / "ca.crt").read_bytes()
+    api.put("broker-tls", "ca.crt", old + added)
+    certificate = api.get("broker-tls", "tls.crt")
+    rotate(api, "ca=1,2")
+    new = api.get("authority", "next-ca.crt")
+    assert (api.get("broker-tls", "ca.crt"), api.get("broker-tls", "tls.crt")) == (old + new + added, certificate)
+    assert api.changed(lambda: (api.secrets(), rotate(api, "ca=1,2"))) == set()
+    # The step is stored, but one Secret is not written. A renewal repairs that, and leaves the next step to the hook.
+    api.put("proxy-tls", "tls.crt", added)
+    rotate(api, "ca=2", code=1)
+    api.put("proxy-tls", "tls.crt", b"")
+    assert "generation 1 is still trusted (in progress)" in api.secrets()
+    rotate(api, "ca=2")
+    assert api.get("broker-tls", "ca.crt") == new + added
+    assert api.get("broker-tls", "tls.crt").endswith(api.get("authority", "region-ca.crt"))
+    assert api.changed(lambda: rotate(api, "token-key=2")) == {"authority", "trust", "admin", "monitor", "broker-token"}
+    assert api.get("trust", "mesh.public") == api.get("authority", "tokens.public")
+    assert "cannot change from [2] to [1]" in rotate(api, "ca=1", code=1)
+    assert "existingSecrets" in api.secrets("--generations=ca=3", "--skip=broker-tls", code=64)
+    for invalid in ("ca", "ca=", "=1", "ca=0", "ca=1,x", "ca=1,2,3", "key=1", f"ca={2**63 - 1}"):
+        assert "one or two numbers" in rotate(api, invalid, code=64)
+
+
+def test_the_internal_ca_waits_for_etcd(api):
+    api.secrets()
+    assert "expected [1] or [1, 2]" in rotate(api, "internal-ca=2", code=1)
+    rotate(api, "internal-ca=1,2")
+    for trusted, updated, code in [("1", 3, 1), ("1,2", 2, 1), ("1,2", 3, 0)]:
+        api.objects["statefulsets/p-etcd"] = {
+            "metadata": {"generation": 2},
+            "spec": {"replicas": 3, "template": {"metadata": {"annotations": {"meridian.io/internal-ca": trusted}}}},
+            "status": {"observedGeneration": 2, "updatedReplicas": updated},
+        }
+        assert bool(api.changed(lambda code=code: rotate(api, "internal-ca=2", code=code))) == (code == 0)
+
+
+def test_own_tokens_are_replaced_once(api):
+    api.secrets()
+    cutoff = int(time.time()) + 1
+    eventually(lambda: time.time() > cutoff + 0.1)
+    flags = ["--reload-time=0s", time.strftime("--replace-tokens-before=%FT%TZ", time.gmtime(cutoff))]
+    assert api.changed(lambda: api.secrets(*flags)) == {"admin", "monitor", "broker-token"}
+    assert api.changed(lambda: api.secrets(*flags)) == set()
+    assert "in the future" in api.secrets("--replace-tokens-before=2100-01-01T00:00:00Z", code=64)
 
 
 def test_pinned_values_cannot_change(api):

@@ -31,6 +31,9 @@ class DrilledRegion(Release):
         mesh = {"regions": {"us": None}, "tenants": {"acme": {"regions": ["us"]}}, "namespaces": {NAMESPACE: policies}}
         self.shell.add_values("mesh.yaml", mesh)
         self.shell.run("meridian mesh apply mesh.yaml --yes")
+        self.create_token()
+
+    def create_token(self):
         self.shell.run(
             "kubectl get secret meridian-authority -n meridian-us -o jsonpath='{.data.tokens\\.private}' | base64 -d >key\n"
             "meridian tokens create --private-key key --subject shop --expiry-time 1d --output shop.token"

@@ -176,6 +176,17 @@ certificates:
   extraNames: []
   extraAddresses: []
 
+# The trusted generations of each generated key: [1, 2] adds a new one, and [2] retires the old one. A change cannot be rolled
+# back. See docs/guides/certificates.md.
+keys:
+  tokenKey: [1]
+  ca: [1]
+  internalCA: [1]
+  # Replaces the tokens of admin, broker and monitor if they are older than this time, such as 2026-01-31T12:00:00Z.
+  replaceTokensBefore: ""
+  # Time for the kubelet to deliver a changed Secret. An upgrade waits for it after each step of a rotation.
+  reloadSeconds: 120
+
 # Secrets to use instead of generated ones. Replace each group as a whole. Certificates have the keys tls.crt, tls.key and
 # ca.crt, as cert-manager writes them, and must be valid for both server and client authentication. In the names below, NAME is
 # the prefix of the objects, and DOMAIN is NAMESPACE.svc.cluster.local.

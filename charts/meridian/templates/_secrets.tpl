@@ -72,6 +72,18 @@ monitor: monitor
 {{- end }}
 {{- end }}
 
+{{/* Further arguments for the hook. The CronJob only renews, because its values are outdated during an upgrade. */}}
+{{- define "meridian.rotationArguments" -}}
+{{- $keys := .Values.keys | default dict -}}
+- --reload-time={{ int ($keys.reloadSeconds | default 120) }}s
+{{- range $value, $key := dict "tokenKey" "token-key" "ca" "ca" "internalCA" "internal-ca" }}
+- --generations={{ $key }}={{ get $keys $value | default (list 1) | join "," }}
+{{- end }}
+{{- with $keys.replaceTokensBefore }}
+- --replace-tokens-before={{ . }}
+{{- end }}
+{{- end }}
+
 {{/* The RBAC rule of that command, apart from creating Secrets. */}}
 {{- define "meridian.secretsRule" -}}
 - apiGroups: [""]

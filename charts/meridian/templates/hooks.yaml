@@ -58,8 +58,7 @@ spec:
           {{- include "meridian.container" $this | nindent 10 }}
           args:
             {{- include "meridian.secretsArguments" . | nindent 12 }}
-          volumeMounts: [{ name: tmp, mountPath: /tmp }]
-      volumes: [{ name: tmp, emptyDir: { medium: Memory } }]
+            {{- include "meridian.rotationArguments" . | nindent 12 }}
       {{- end }}
 
 {{- range without (splitList " " (include "meridian.components" .)) "proxy" }}

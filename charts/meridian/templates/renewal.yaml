@@ -1,3 +1,8 @@
+{{- range $name, $generations := pick (.Values.keys | default dict) "tokenKey" "ca" "internalCA" }}
+{{- if and (ne (join "," $generations) "1") (not (include "meridian.generatedSecrets" $)) }}
+  {{- fail (printf "keys.%s cannot rotate the keys of existingSecrets; replace them where they are issued" $name) }}
+{{- end }}
+{{- end }}
 {{- if include "meridian.generatedSecrets" . }}
 {{- $this := list . "renew" }}
 {{- include "meridian.account" (list . "renew" (include "meridian.secretsRule" .) "") }}
@@ -25,6 +30,4 @@ spec:
               {{- include "meridian.container" $this | nindent 14 }}
               args:
                 {{- include "meridian.secretsArguments" . | nindent 16 }}
-              volumeMounts: [{ name: tmp, mountPath: /tmp }]
-          volumes: [{ name: tmp, emptyDir: { medium: Memory } }]
 {{- end }}

@@ -1,0 +1,84 @@
+# Functions of site.sh that rotate a site's keys and revoke its tokens. `meridian secrets` decides the steps.
+# shellcheck shell=bash disable=SC2154
+
+# Runs `meridian secrets`, and sets `step` to its exit code: 10 if the files must reach all hosts, 11 if etcd must also restart.
+key_step() { # arguments...
+  local output
+  step=0
+  output=$(compose "$region" run --rm -T certs secrets "$@" 2>&1 </dev/null) || step=$?
+  case $step in
+    0 | 10 | 11) sed -n "s/^[a-z-]*: generation /$region: &/p" <<<"$output" ;;
+    *) fail "$region: $output" "$step" ;;
+  esac
+}
+
+monitor_token() { if [ -f "$site_dir/prometheus/$region.token" ]; then cat "$site_dir/prometheus/$region.token"; fi; }
+
+monitor_token_is_outdated() {
+  [ -n "$(monitor_token)" ] &&
+    ! monitor_token | compose "$region" run --rm -T certs tokens validate --public-key /authority/tokens.public >/dev/null 2>&1
+}
+
+rotate_keys() { # [continue | action, keys...]
+  local step
+  case ${1:-}:$# in
+    :0)
+      key_step status
+      [ "$step" = 0 ] || fail "$region: a rotation is unfinished; run \`$0 rotate continue\`"
+      return
+      ;;
+    continue:1) survey_hosts && key_step status ;;
+    add:* | retire:*) require_all_hosts && key_step rotate "$@" ;;
+    # A leak cannot wait for a host that is down.
+    replace:*) survey_hosts && key_step rotate "$@" ;;
+    *) usage_error "rotate expects continue, or add, retire or replace with the keys, e.g. rotate add token-key ca" ;;
+  esac
+  trap 'echo "$region: the rotation is unfinished; fix the cause above, and run \`$0 rotate continue\`" >&2' EXIT
+  while [ "$step" != 0 ]; do
+    export_credentials >/dev/null
+    distribute_secrets
+    if [ "$step" = 11 ] && ! is_witness && is_running "$region"; then roll_etcd; fi
+    key_step continue
+  done
+  if monitor_token_is_outdated; then share_metrics 365d; fi
+  export_credentials
+  distribute_secrets
+  trap - EXIT
+  print_rotation_steps "$@"
+}
+
+print_rotation_steps() { # action, keys...
+  echo "Copy $site_dir/credentials to your workstation again."
+  if [[ "$* " == add*" token-key "* ]]; then echo "Give each application a new token: $0 token ROLE"; fi
+  if [[ "$* " == add*" ca "* ]]; then echo "Give each client the new ca.crt, and check the other sites: meridian join $region OTHER... --dry-run"; fi
+  if [[ "$* " == replace*" ca "* ]]; then echo "The other sites trust the old CA until you run: meridian join $region OTHER..."; fi
+  if [ "$1" = add ]; then echo "When all clients have changed, run: $0 rotate retire ${*:2}"; fi
+  is_witness || echo "Take a new backup, because an earlier one restores the old keys."
+}
+
+is_monitor_token() { # option, value
+  [ -n "$(monitor_token)" ] && case $1 in
+    --role) [ "$2" = monitor ] ;;
+    --token-file) [[ $2 == *"$(monitor_token)"* ]] ;;
+    --id) monitor_token | run_cli "$region" tokens show 2>/dev/null | grep -F "\"$2\"" >/dev/null ;;
+  esac
+}
+
+revoke_tokens() { # option, value, [options of `meridian tokens revoke`]
+  local value subject
+  if [[ ${1:-} == --*=* ]]; then set -- "${1%%=*}" "${1#*=}" "${@:2}"; fi
+  [[ ${1:-} =~ ^--(id|token-file|role)$ && -n ${2:-} ]] || usage_error "revoke expects --id ID, --token-file FILE or --role ROLE"
+  value=$2 subject=("$1=$2")
+  case $1 in
+    # The file can be the superuser's token, which is replaced below.
+    --token-file) subject=(--token-file=-) && value=$(cat -- "$2") || fail "cannot read $2" ;;
+    # A token's time has whole seconds. The site's new tokens must be the first of theirs.
+    --role) if [[ "${*:3}" != *--issued-before* ]]; then sleep 1 && subject+=(--issued-before="$(date -u +%FT%TZ)"); fi ;;
+  esac
+  survey_hosts
+  issue_secrets "$region"
+  if is_monitor_token "$1" "$value"; then share_metrics 365d; fi
+  export_credentials
+  share_site
+  printf '%s\n' "$value" | run_cli "$region" tokens revoke "${subject[@]}" "${@:3}"
+}
