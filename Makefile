@@ -83,7 +83,7 @@ drills: build ## Run the drills of manual and automatic failover; PULSAR_HOME ad
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q Tests/Interop/test_transactions_drills.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_key_rotation.py
 	@$(MEASURE) -m pytest -q Tests/Soak/test_lost_parts.py
-	@MERIDIAN_BIN=$${MERIDIAN_BIN:-.build/release/meridian} scripts/test-compose.sh -s Tests/Compose/drill_*.py
+	@MERIDIAN_BIN=$(MERIDIAN) scripts/test-compose.sh -s Tests/Compose/drill_*.py
 	@scripts/test-kubernetes.sh drills
 
 order: build ## Same as build; kept for scripts that call it

@@ -250,10 +250,14 @@ roll_members() { # region, members...
   done
 }
 
+# shellcheck disable=SC2046
 roll_cluster() { # region
+  local region=$1
   start_renewal "$1"
-  # shellcheck disable=SC2046
-  roll_members "$1" $(members)
+  roll_members "$1" $(members etcd)
+  # Nothing else can start during a space alarm.
+  quietly with_store etcd clear-alarm || fail "$1: etcd is full; raise ETCD_QUOTA_BYTES, and run the command again"
+  roll_members "$1" $(members "bookie broker proxy")
   expect_members "$1"
 }
 

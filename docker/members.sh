@@ -104,7 +104,7 @@ replace_member() { # member, [new host]
   if_reachable remove_container "$1"
   case $1 in
     # This read needs a quorum without the member, which then rejoins by itself.
-    etcd-*) after_expiry with_etcd 'metadata dump --from "$MERIDIAN_METADATA_STORE_URL" dump' </dev/null || fail "$kept" ;;
+    etcd-*) after_expiry with_store members list || fail "$kept" ;;
     bookie-*) after_expiry run_cli "$region" bookie replace "$1" --confirm "$1" || fail "$kept" ;;
     *) forget "$(registered_name "$1")" ;;
   esac
