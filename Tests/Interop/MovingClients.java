@@ -6,9 +6,12 @@ import org.apache.pulsar.client.impl.*;
 /**
  * Applications for test_failover_clients.py. Arguments: a token and a CA file.
  *
- * <p>Reads "open TOPIC MODE URL OTHER_URL" and "send TOPIC NUMBER". Prints "TOPIC ROLE NUMBER" for each message.
+ * <p>Reads "open TOPIC MODE URL OTHER_URL", "send TOPIC NUMBER" and "home TOPIC". Prints "TOPIC ROLE NUMBER" for each message, and
+ * answers "home" with "TOPIC home 1" if AutoClusterFailover has selected its primary.
  */
 public class MovingClients {
+  static final Map<String, AutoClusterFailover> failovers = new HashMap<>();
+
   public static void main(String[] arguments) throws Exception {
     Map<String, Producer<byte[]>> producers = new HashMap<>();
     for (Scanner input = new Scanner(System.in); input.hasNextLine(); ) {
@@ -18,7 +21,12 @@ public class MovingClients {
         producers.get(topic).sendAsync(words[2].getBytes()).thenRun(() -> report(topic, "producer", words[2].getBytes()));
         continue;
       }
-      PulsarClient client = connect(words[2], words[3], words[4], arguments[0], arguments[1]);
+      if (words[0].equals("home")) {
+        AutoClusterFailover failover = failovers.get(topic);
+        if (failover.getServiceUrl().equals(failover.getPrimary())) report(topic, "home", "1".getBytes());
+        continue;
+      }
+      PulsarClient client = connect(topic, words[2], words[3], words[4], arguments[0], arguments[1]);
       client.newConsumer().topic(topic).subscriptionName("s").replicateSubscriptionState(true)
           .messageListener((consumer, message) -> {
             consumer.acknowledgeCumulativeAsync(message);
@@ -31,13 +39,14 @@ public class MovingClients {
     System.exit(0);
   }
 
-  static PulsarClient connect(String mode, String url, String other, String token, String ca) throws Exception {
+  static PulsarClient connect(String topic, String mode, String url, String other, String token, String ca) throws Exception {
     ClientBuilder builder = PulsarClient.builder().authentication(AuthenticationFactory.token(token))
         .tlsTrustCertsFilePath(ca).maxBackoffInterval(1, TimeUnit.SECONDS).ioThreads(1).listenerThreads(1);
     switch (mode) {
-      case "auto" -> builder.serviceUrlProvider(AutoClusterFailover.builder().primary(url).secondary(List.of(other))
-          .failoverDelay(300, TimeUnit.MILLISECONDS).switchBackDelay(300, TimeUnit.MILLISECONDS)
-          .checkInterval(200, TimeUnit.MILLISECONDS).build());
+      case "auto" -> builder.serviceUrlProvider(failovers.computeIfAbsent(topic, key ->
+          (AutoClusterFailover) AutoClusterFailover.builder().primary(url).secondary(List.of(other))
+              .failoverDelay(300, TimeUnit.MILLISECONDS).switchBackDelay(300, TimeUnit.MILLISECONDS)
+              .checkInterval(200, TimeUnit.MILLISECONDS).build()));
       case "controlled" -> builder.serviceUrlProvider(ControlledClusterFailover.builder().defaultServiceUrl(url)
           .urlProvider(other).urlProviderHeader(Map.of("Authorization", "Bearer " + token))
           .checkInterval(500, TimeUnit.MILLISECONDS).build());

@@ -81,7 +81,7 @@ class Applications(contextlib.ExitStack):
     def collect(self):
         for line in self.jvm.stdout:
             match line.split():
-                case [topic, "producer" | "consumer" | "reader" as role, number]:
+                case [topic, "producer" | "consumer" | "reader" | "home" as role, number]:
                     self.seen[topic, role].append(int(number))
                 case _:
                     print(line, end="")
@@ -103,6 +103,12 @@ class Applications(contextlib.ExitStack):
 
         self.send()
         eventually(complete, within=120, what="every message arrives")
+
+    def has_switched_back(self, topic):
+        if not HAS_JAVA:
+            return True
+        print("home", topic, file=self.jvm.stdin, flush=True)
+        return self.seen[topic, "home"]
 
     def are_in(self, region, matching=""):
         for topic in [topic for topic in self.senders if matching in topic]:
@@ -248,6 +254,8 @@ def test_clients_follow_failover_failback_the_loss_of_a_region_and_release(sites
         apps.flow()
 
         high.start()
+        # Switching back closes the connections, and a client that is reconnecting would miss the release.
+        eventually(lambda: apps.has_switched_back("acme/drilled/java-auto"), within=60)
         apps.senders |= stranded
         apps.flow()
         eventually(lambda: apps.are_in(low))
