@@ -276,6 +276,7 @@ let targets: [Target] = [
   tests("Transactions", ["Catalog", "LogModel", "PulsarWire"] + ground),
   tests("Failover", ["Catalog", "Election", "FailoverFixtures", "LogModel"] + ground),
   tests("Ownership", ["Catalog", "MetadataStore"] + ground),
+  tests("Members", ["EtcdCluster"]),
   tests("Console", ["Bytes", "HTTP"]),
   tests("Proxy", ["PulsarWire", "Transport"] + ground),
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
@@ -311,7 +312,7 @@ let targets: [Target] = [
       "Transactions", "Transport",
     ] + ground),
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "ObjectStore", "Topics", "Transport"] + ground),
-  tests("MeshHealth", ["Catalog", "Election", "Failover", "LinkWire", "Statistics", "Transport"] + ground),
+  tests("MeshHealth", ["Catalog", "Election", "Failover", "LinkWire", "Members", "Statistics", "Transport"] + ground),
   tests(
     "MeshOperations",
     [
@@ -334,7 +335,7 @@ let targets: [Target] = [
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
-        "Election", "FailoverService", "Subscriptions", "Transactions", "Verification",
+        "Election", "FailoverService", "Members", "Subscriptions", "Transactions", "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
         "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),

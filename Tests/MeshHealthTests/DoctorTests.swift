@@ -1,3 +1,4 @@
+import Members
 import Statistics
 import TestSupport
 import Testing
@@ -6,6 +7,24 @@ import Transport
 @testable import MeshHealth
 
 @Suite(.oneCore) struct DoctorTests {
+  @Test func aMemberFailsWithinAMinute() {
+    var member = Member(.etcd, "etcd-2")
+    member.mark(.missing, "no answer")
+    member.sinceMs = 0
+    #expect(rows { $0.members = .success(MemberList(asOfMs: 10_000, members: [member])) } == ["notice us: members"])
+    #expect(rows { $0.members = .success(MemberList(asOfMs: 45_000, members: [member])) } == ["fail us: members"])
+  }
+
+  @Test func anOldBookieFailsAndAnOldEtcdIsANotice() {
+    let list = MemberList(
+      asOfMs: 0, members: [Member(.etcd, "e", version: "3.4.23"), Member(.bookie, "b", version: "0")])
+    #expect(rows { $0.members = .success(list) } == ["notice us: etcd", "fail mesh: versions"])
+    #expect(
+      ["3.4.30", "3.4.31", "3.5.12", "3.5.16", "3.6.0-rc.1", "x"].filter(MemberChecks.hasStallFault) == [
+        "3.4.30", "3.5.12",
+      ])
+  }
+
   /// The rows that are not `ok`.
   private func rows(
     _ us: RegionStatus = Fixture.status("us"), change: (inout InspectionFacts.Region) -> Void = { _ in }
