@@ -57,9 +57,10 @@ struct MemberChecks {
       "Start \(member.name), and check its disk and network. With an empty volume, `meridian etcd run` rejoins by itself. If its data "
         + "is damaged, run `meridian etcd replace \(member.name)`."
     case (.missing, .bookie):
-      "Start it. If its disks are lost, run `meridian bookie replace \(member.name)`; to remove it, "
+      "Start \(member.name). If its disks are lost, run `meridian bookie replace \(member.name)`; to remove it, "
         + "`meridian ledgers decommission \(member.name)`."
-    case (.missing, _): "Start it. If it was removed on purpose, run `meridian members remove \(member.name)`."
+    case (.missing, _):
+      "Start \(member.name). If it was removed on purpose, run `meridian members remove \(member.name)`."
     case (.crashing, _): "Read the log of \(member.name), and check its memory limit."
     case (.recovering, _): "Stop no other bookie, and follow the repair with `meridian ledgers underreplicated`."
     default: "Check the advertised address and the certificate of \(member.name), and the firewall."
