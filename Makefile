@@ -83,6 +83,9 @@ drills: build ## Run the drills of manual and automatic failover; PULSAR_HOME ad
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q Tests/Interop/test_transactions_drills.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_key_rotation.py
 	@$(MEASURE) -m pytest -q Tests/Soak/test_lost_parts.py
+	@scripts/setup.sh strace
+	@docker/fetch-etcd.sh .build/etcd-3.5
+	@MERIDIAN_TEST_ETCD=.build/etcd-3.5 $(MEASURE) -m pytest -q -rP Tests/Interop/test_members.py
 	@MERIDIAN_BIN=$(MERIDIAN) scripts/test-compose.sh -s Tests/Compose/drill_*.py
 	@scripts/test-kubernetes.sh drills
 

@@ -8,6 +8,8 @@ package actor Enrollment {
   private var record: Roster.Record
   private var lease: MetadataLease?
   private var published: Roster.Presence?
+  /// One failure may only be a restart.
+  private var lastUnreachable: Set<String> = []
 
   package init(_ kind: Member.Kind, _ name: String, version: String, in store: any MetadataStore) {
     self.store = store
@@ -26,7 +28,9 @@ package actor Enrollment {
       published = nil
       lease = try await store.grantLease(ttl: .seconds(10))
     }
-    let presence = Roster.Presence(version: record.version, unreachable: unreachable.sorted())
+    let presence = Roster.Presence(
+      version: record.version, unreachable: lastUnreachable.intersection(unreachable).sorted())
+    lastUnreachable = Set(unreachable)
     if presence != published || next != stored {
       try await store.put(RosterStore.presences + record.key, PolicyJSON.encode(presence), expected: .any, lease: lease)
       published = presence

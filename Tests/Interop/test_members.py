@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import socket
+import subprocess
 import time
 
 import pytest
@@ -153,6 +154,25 @@ def test_one_command_clears_a_space_alarm(site, load):
     assert "OK to stop" in site.direct("ok-to-stop", "e0", "--wait=30s")
     assert site.direct("etcd", "clear-alarm").count("defragmented") == 3
     assert put(QUOTA // 10).ok
+
+
+@pytest.mark.skipif("MERIDIAN_TEST_ETCD" not in os.environ, reason="needs etcd 3.5 and strace; `make drills` runs it")
+def test_sessions_survive_a_stalled_disk_on_the_leader(site, load):
+    def leaders():
+        members = json.loads(site.direct("etcd", "members", "--json"))["members"]
+        return [each["name"] for each in members if each.get("status", {}).get("isLeader")]
+
+    def sessions():
+        first, end = (base64.b64encode(b"/meridian/region/brokers/sessions" + last).decode() for last in (b"/", b"0"))
+        answer = requests.post(site.etcd_url("e0") + "/v3/kv/range", json={"key": first, "range_end": end}, timeout=30)
+        return [each["lease"] for each in answer.json()["kvs"]]
+
+    [leader], before = leaders(), sessions()
+    stall = ["strace", "-fqq", "-o/dev/null", "-etrace=fdatasync", "-einject=fdatasync:delay_enter=15s"]
+    assert subprocess.run(["timeout", "16", *stall, f"-p{site.running[leader].pid}"]).returncode == 124
+    site.settles()
+    load.flows()
+    assert leaders() != [leader] and sessions() == before and len(before) == 2
 
 
 def test_a_proxy_listens_on_both_address_families(site):

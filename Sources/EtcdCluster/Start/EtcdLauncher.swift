@@ -61,7 +61,13 @@ package struct EtcdLauncher: Sendable {
     if case .rejoin(let old) = start, let view {
       logger.warning("this member has no usable data; rejoining the cluster under a new identity")
       do {
-        if let old { try await admin.replace(old, in: view) } else { try await admin.add(peerURLs: settings.peerURLs) }
+        if var old {
+          // The member may have moved to another host.
+          old.peerURLs = settings.peerURLs
+          try await admin.replace(old, in: view)
+        } else {
+          try await admin.add(peerURLs: settings.peerURLs)
+        }
         // etcd takes its identity from the first peer that answers, so all must have applied the change.
         try await pause(for: .seconds(1))
       } catch {
