@@ -42,7 +42,7 @@ class Site(MonitoredSite):
         return types.SimpleNamespace(token=token, pair=(str(folder / "shop.crt"), str(folder / "shop.key")))
 
     def verdicts(self, credentials):
-        """Whether each of its servers accepts the token, and the certificate."""
+        """Whether each broker accepts the token, and the certificate."""
 
         def accepts(service, **proof):
             url = f"https://{self.address(service)}/admin/v2/namespaces/{NAMESPACE}/topics"
@@ -54,7 +54,7 @@ class Site(MonitoredSite):
             return status == 200
 
         proofs = [{"headers": {"Authorization": f"Bearer {credentials.token}"}}, {"cert": credentials.pair}]
-        return {accepts(service, **proof) for service in self.ports for proof in proofs}
+        return {accepts(service, **proof) for service in ("broker-1", "broker-2") for proof in proofs}
 
     def options(self, token):
         return {"authentication": pulsar.AuthenticationToken(token), "tls_trust_certs_file_path": str(self.ca)}
