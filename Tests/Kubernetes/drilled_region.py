@@ -50,8 +50,9 @@ class DrilledRegion(Release):
     def await_diagnosis(self, *words):
         def check():
             result = self.shell.attempt("meridian doctor --wide")
-            assert result.returncode == 1 and all(word in result.stdout for word in words), result
-            return result.stdout
+            findings = "\n".join(line for line in result.stdout.splitlines()[1:] if not line.startswith("ok "))
+            assert result.returncode == 1 and all(word in findings for word in words), result
+            return findings
 
         say(eventually(check, TIMEOUT, 3, f"doctor fails with {words}"))
 

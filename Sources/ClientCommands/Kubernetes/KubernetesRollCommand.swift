@@ -26,6 +26,7 @@ struct KubernetesRollCommand: AsyncParsableCommand {
     Signals.listen(to: [SIGINT, SIGTERM]) { _ in _exit(0) }
     while true {
       do { try await roller.step() } catch { Output.note("trying again: \(error)\n") }
+      fflush(nil)
       try await pause(for: .seconds(3))
     }
   }
