@@ -65,6 +65,7 @@ env_value() { # file, variable
   local line value=""
   [ -f "$1" ] || return 0
   while IFS= read -r line || [ -n "$line" ]; do [[ $line != "$2="* ]] || value=${line#*=}; done <"$1"
+  value=${value%% #*}
   [ -z "$value" ] || echo "${value//[$'\r'\"\']/}"
 }
 

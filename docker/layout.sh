@@ -6,21 +6,33 @@
 
 commas() { paste -sd , -; }
 
+# Reads the ports once, because a process for each use would take seconds.
+read_ports() {
+  local name value
+  for name in $(grep -oE '^(PORTS|[A-Z_0-9]*_TLS_PORT)\b' "$settings") PULSAR_TLS_PORT ADMIN_TLS_PORT; do
+    value=$(setting "$name")
+    [[ $value =~ ^([1-9][0-9]{0,4})?$ ]] || fail "invalid $name $(printf %q "$value"): expected a number"
+    printf -v "saved_$name" %s "$value"
+  done
+}
+
+set_ports() { # variable and default of the Pulsar port, and of the admin port
+  local pulsar=saved_$1 admin=saved_$3
+  m_PULSAR=${!1:-${!pulsar:-$2}} m_ADMIN=${!3:-${!admin:-$4}}
+}
+
 # Sets m_WORD for each @WORD@ of members.yaml. Clients use HOST, PULSAR and ADMIN; the site's members use the others.
 describe() { # member
-  local n=1 prefix own=""
+  local n=1 prefix=${PORTS-${saved_PORTS:-}} own=""
   if [[ $1 == *-* ]]; then n=${1#*-}; fi
-  prefix=$(setting PORTS)
   m_NAME=$1 m_NUMBER=$n m_HOST=$address m_ADDRESS=$1 m_BIND='${PUBLISH_ADDRESS:-127.0.0.1}' m_HTTP=8080 m_PULSAR=- m_ADMIN=-
   if [[ ,$layout =~ ,$1@([^,]+) ]]; then own=@ && m_HOST=${BASH_REMATCH[1]} m_ADDRESS=${BASH_REMATCH[1]}; fi
   case $1 in
-    broker-*) m_PULSAR=$(port "BROKER_${n}_TLS_PORT" $((6651 + 10 * n))) m_ADMIN=$(port "BROKER_${n}_ADMIN_TLS_PORT" $((8443 + n))) ;;
-    proxy) m_PULSAR=$(port PULSAR_TLS_PORT 6651) m_ADMIN=$(port ADMIN_TLS_PORT 8443) ;;
-    proxy-*)
-      m_PULSAR=$(port "PROXY_${n}_TLS_PORT" $(($(setting PULSAR_TLS_PORT 6651) + n - 1)))
-      m_ADMIN=$(port "PROXY_${n}_ADMIN_TLS_PORT" $(($(setting ADMIN_TLS_PORT 8443) - n + 1)))
-      ;;
+    broker-*) set_ports "BROKER_${n}_TLS_PORT" $((6651 + 10 * n)) "BROKER_${n}_ADMIN_TLS_PORT" $((8443 + n)) ;;
+    proxy*) set_ports PULSAR_TLS_PORT 6651 ADMIN_TLS_PORT 8443 ;;
   esac
+  if [[ $1 == proxy-* ]]; then set_ports "PROXY_${n}_TLS_PORT" $((m_PULSAR + n - 1)) "PROXY_${n}_ADMIN_TLS_PORT" $((m_ADMIN - n + 1)); fi
+  if [ "$m_ADMIN" != - ]; then m_PULSAR=$prefix$m_PULSAR m_ADMIN=$prefix$m_ADMIN; fi
   case ${1%-*}$own in
     etcd) m_PORT=2379 m_SECOND=2380 m_HTTP=2381 ;;
     etcd@) m_PORT=$prefix$((7300 + n)) m_SECOND=$prefix$((7310 + n)) m_HTTP=$prefix$((7320 + n)) ;;
@@ -52,7 +64,9 @@ hosts() { { echo "$address" && tr , '\n' <<<"$layout" | sed -n 's/.*@//p'; } | a
 
 members_on() { # host, [kind]
   local member
-  for member in $(members "${2:-}"); do [ "$(host_of "$member")" != "$1" ] || echo "$member"; done
+  for member in $(members "${2:-}"); do
+    if [[ ,$layout, == *",$member@$1,"* || ($1 == "$address" && ,$layout, == *",$member,"*) ]]; then echo "$member"; fi
+  done
 }
 
 # The name by which the region knows a member.
@@ -89,6 +103,7 @@ apply_layout() {
   layout=$(setting MEMBERS "$fixed_members")
   [[ $layout, =~ ^$entry+$ && -z $(members | sort | uniq -d) ]] ||
     fail "invalid MEMBERS in $settings: expected each member once, as in $fixed_members"
+  read_ports
   ETCD_URL=etcd:https://$(listed @ADDRESS@:@PORT@ etcd) ETCD_PEERS=$(listed @NAME@=https://@ADDRESS@:@SECOND@ etcd)
   ALL_PROXY_URLS=pulsar+ssl://$(listed @HOST@:@PULSAR@ proxy),https://$(listed @HOST@:@ADMIN@ proxy)
   PROXY_URLS=$(listed pulsar+ssl://@HOST@:@PULSAR@,https://@HOST@:@ADMIN@ proxy | cut -d , -f 1,2)

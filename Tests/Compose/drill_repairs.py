@@ -88,7 +88,7 @@ def test_a_bookie_is_added_on_a_disk_that_then_grows(site, tmp_path):
 def test_brokers_and_proxies_come_and_go(site):
     with site.drill("lose a broker and a proxy"):
         call("docker", "kill", *containers("broker-2", "proxy"))
-        site.doctor(1, "broker-2", "proxy")
+        site.doctor(1, "broker-2.us.internal:8080 is missing", "proxy is missing")
         repair(site, "Start the members")
     with site.drill("add and remove a broker"):
         assert ":6681" in repair(site, "Add a broker")
