@@ -27,6 +27,11 @@ import Testing
     #expect(Set(states(.bookie("b"), 7, from: "eu")) == [.enforced])
   }
 
+  @Test func aBrokerWithoutASessionMayStillAcceptTheToken() {
+    let found = Verifiers(all: [(.broker("a"), current)], vanished: [.broker("b")]).enforcement(in: "us", of: 2)
+    #expect(found == RevocationEnforcement("us", .unknown, "broker b has crashed, or cannot reach etcd"))
+  }
+
   @Test func noBrokerIsLockedOut() throws {
     let revocation = Revocation.role("broker", issuedBeforeMs: 5, kept: [])
     try region(with: .broker("b"), current).requireUnaffected(by: revocation)

@@ -46,10 +46,11 @@ struct RevocationSurvey: Sendable {
     let answers: [Result<RegionRevocations, any Error>] = await asked.concurrentMap { endpoint, isChosen in
       do {
         // A dead peer must not delay the revocation for long.
+        let limit: Duration = .seconds(isChosen ? 30 : 5)
         let client: AdminClient = try AdminClient(
-          url: endpoint.adminURL, as: endpoint.identity, timeout: .seconds(isChosen ? 15 : 5), group: group)
+          url: endpoint.adminURL, as: endpoint.identity, timeout: limit, group: group)
         defer { client.close() }
-        return .success(try await client.get(Self.path))
+        return .success(try await withTimeout(TimeAmount(limit), on: group.next()) { try await client.get(Self.path) })
       } catch {
         return .failure(error)
       }

@@ -1,5 +1,6 @@
 import Bytes
 import Catalog
+import Members
 import MetadataStore
 import Ownership
 
@@ -23,21 +24,31 @@ struct Verifiers: Sendable {
   private struct BookiePorts: Decodable { let httpPort: Int? }
 
   let all: [(member: Member, report: VerifierReport?)]
+  /// Those that lost their registration without stopping. One that is still running has an old list.
+  var vanished: [Member] = []
 
   /// - Parameter own: the broker that asks, whose report may be newer than the published one.
   static func read(_ metadata: any MetadataStore, own: Member, _ ownReport: VerifierReport) async throws -> Verifiers {
     var members: [Member] = try await metadata.keys(prefix: RegionKeys.sessions).map {
       .broker(String($0.dropFirst(RegionKeys.sessions.count)))
     }
+    var withoutHTTP: [Member] = []
     for record in try await metadata.list(prefix: "/bookies/available/") {
       let ports: BookiePorts? = try? PolicyJSON.decode(BookiePorts.self, from: record.value, what: record.key)
-      if ports?.httpPort != nil, let id = record.key.split(separator: "/").last { members.append(.bookie(String(id))) }
+      let bookie: Member = .bookie(String(record.key.split(separator: "/").last ?? ""))
+      if ports?.httpPort == nil { withoutHTTP.append(bookie) } else { members.append(bookie) }
     }
     var reports: [String: VerifierReport] = [:]
     for record in try await metadata.list(prefix: VerifierReport.prefix) {
       reports[record.key] = try? PolicyJSON.decode(VerifierReport.self, from: record.value, what: record.key)
     }
-    return Verifiers(all: [(own, ownReport)] + members.filter { $0 != own }.map { ($0, reports[$0.key]) })
+    let expected: [Member] = try await RosterStore(metadata).read().unstopped.compactMap {
+      $0.kind == .broker ? .broker($0.name) : $0.kind == .bookie ? .bookie($0.name) : nil
+    }
+    let present: [Member] = [own] + members + withoutHTTP
+    return Verifiers(
+      all: [(own, ownReport)] + members.filter { $0 != own }.map { ($0, reports[$0.key]) },
+      vanished: expected.filter { !present.contains($0) })
   }
 
   /// Throws if the revocation could keep the brokers from calling each other.
@@ -70,8 +81,10 @@ struct Verifiers: Sendable {
         isPending = true
       }
     }
+    let state: RevocationEnforcement.State = isPending ? .pending : problems.isEmpty ? .unknown : .notEnforced
+    problems += vanished.filter { issuer == nil || $0.isBroker }.map { "\($0) has crashed, or cannot reach etcd" }
     guard problems.isEmpty else {
-      return RevocationEnforcement(region, isPending ? .pending : .notEnforced, problems.joined(separator: "; "))
+      return RevocationEnforcement(region, state, problems.joined(separator: "; "))
     }
     var scope: String = issuer.map { "for tokens that \($0) has issued" } ?? "by every running process"
     if all.contains(where: { $0.member.isBroker && $0.report?.trustsProxies == true }) {
