@@ -163,7 +163,9 @@ def test_sessions_survive_a_stalled_disk_on_the_leader(site, load):
         return [each["name"] for each in members if each.get("status", {}).get("isLeader")]
 
     def sessions():
-        first, end = (base64.b64encode(b"/meridian/region/brokers/sessions" + last).decode() for last in (b"/", b"0"))
+        first, end = (
+            base64.b64encode(b"/meridian/records/region/brokers/sessions" + last).decode() for last in (b"/", b"0")
+        )
         answer = requests.post(site.etcd_url("e0") + "/v3/kv/range", json={"key": first, "range_end": end}, timeout=30)
         return [each["lease"] for each in answer.json()["kvs"]]
 
