@@ -17,6 +17,7 @@ from load import Load
 from meridian import BINARY, eventually
 from monitored_site import MonitoredSite
 from processes import run
+from topology import ROOT
 
 NAMESPACE, TOPIC = "acme/orders", "persistent://acme/orders/t"
 KEYS = ("token-key", "ca", "internal-ca")
@@ -64,6 +65,18 @@ class Site(MonitoredSite):
         return [authority["subject"] for authority in peers[peer]["authorities"]]
 
 
+class Witness(Site):
+    def _describe_processes(self, settings):
+        own, ports = self.secrets / "broker", self.ports["proxy"]
+        flags = (
+            f"--cluster={self.name} --data={self.directory}/votes --advertised-address=127.0.0.1 --bind-address=127.0.0.1 "
+            f"--pulsar-port=off --admin-port=off --pulsar-tls-port={ports[1]} --admin-tls-port={ports[3]} "
+            f"--tls-cert={own}/{self.name}.crt --tls-key={own}/{self.name}.key --tls-trust={own}/ca.crt"
+        )
+        config = self._config("broker", ROOT / "docker/witness.conf", settings)
+        self.commands, self.ports = {"witness": [BINARY, "witness", config, *flags.split()]}, {"proxy": ports}
+
+
 @pytest.fixture
 def sites(request, tmp_path, monkeypatch):
     """Two joined sites that share credentials. A parameter names the variable with the servers' binary."""
@@ -103,6 +116,7 @@ def test_an_application_runs_through_a_rotation(sites):
         for credentials in (old, current):
             await_verdict(sites, credentials, True)
         assert eu.trusted("us") == ["us", "Meridian CA us (2)"]
+        assert "nothing to change" in run("join", "us", "eu", "--dry-run").lower()
         us.rotate("retire", *KEYS)
         await_verdict(sites, old, False)
         await_verdict(sites, current, True)
@@ -112,6 +126,30 @@ def test_an_application_runs_through_a_rotation(sites):
     for site in sites:
         load.verify(site.url, **site.options(current.token))
     eventually(lambda: run("doctor"), 90, 2)
+    print(f"{len(load.history.sent[TOPIC])} messages, none lost; longest pause {load.waits[TOPIC]:.1f} s")
+
+
+@pytest.mark.skipif(not IS_FULL, reason="runs in `make drills`")
+def test_a_rotation_causes_no_automatic_failover(sites, tmp_path, request):
+    (us, eu), witness = sites, Witness(tmp_path / "ap", "ap")
+    request.addfinalizer(witness.down)
+    witness.start("witness")
+    witness.await_health()
+    run("join", "us", "eu", "ap")
+    for site in sites:
+        site.cli("namespaces", "set-replication-quorum", NAMESPACE, "--regions=2")
+    run("failover", "auto", "enable", NAMESPACE, "--active=us", "--witness=ap", "--continue-alone", "--yes")
+    # The application trusts only the CAs of us, so it would stop after a failover.
+    options = us.options(eu.credentials("shop").token)
+    with Load(us.url, [TOPIC], **options) as load:
+        for action in ("add", "retire"):
+            witness.rotate(action, "token-key", "ca")
+            us.rotate(action, *KEYS)
+        assert "Meridian CA us (2)" in witness.trusted("us") and "Meridian CA ap (2)" in us.trusted("ap")
+        run("join", "us", "eu", "ap")
+        eventually(lambda: run("doctor"), 90, 2)
+        load.flows()
+    load.verify(us.url, **options)
     print(f"{len(load.history.sent[TOPIC])} messages, none lost; longest pause {load.waits[TOPIC]:.1f} s")
 
 
@@ -169,9 +207,19 @@ def test_a_new_host_gets_new_certificates(tmp_path):
         assert {"bookie-5", "10.0.0.1", "10.0.0.2"} < set(facts[0]["hosts"])
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_retired_root_leaves_a_trust_file_that_was_edited(tmp_path, encoding):
+    secrets(tmp_path, "issue")
+    file, added = tmp_path / "secrets/broker/ca.crt", (tmp_path / "secrets/etcd/inside/ca.crt").read_text()
+    file.write_text(f"# Ours\n{file.read_text()}\n# Added\n{added.strip()}", encoding=encoding, newline="\r\n")
+    secrets(tmp_path, "rotate", "replace", "ca", code=10)
+    assert file.read_text() == (tmp_path / "authority/ca.crt").read_text() + added
+
+
 def test_mistakes_are_refused(tmp_path):
     assert "has no keys of region us" in secrets(tmp_path, "rotate", "replace", "ca", code=1)
     secrets(tmp_path, "issue")
+    assert "reserved" in secrets(tmp_path, "issue", "--region=ca", code=64)
     assert "no old generation" in secrets(tmp_path, "rotate", "retire", "ca", code=1)
     assert "token-key" in secrets(tmp_path, "rotate", "add", code=64)
     run("certs", "revoke", tmp_path / "secrets/broker/us.crt", "--dir", tmp_path / "authority")

@@ -181,6 +181,25 @@ def test_a_peer_cannot_suppress_the_next_ca_by_announcing_it(sites, tmp_path):
     eventually(lambda: trusted(us, "eu") == before and trusted(eu, "us") == both[:1])
 
 
+def test_a_ca_that_was_removed_cannot_announce_itself_again(sites, tmp_path):
+    us, eu = sites.us, sites.eu
+    record, before = us.admin("GET", "/meridian/v1/peers")["eu"], trusted(us, "eu")
+    run("certs", "create-ca", "--dir", tmp_path, "--common-name=leaked")
+    roots = pathlib.Path(eu.ca).read_text(), (tmp_path / "ca.crt").read_text()
+    certificate = issue(tmp_path, tmp_path, "eu")
+
+    def connect():
+        us.admin("PUT", "/meridian/v1/peers/eu", record | {"authorities": [{"pem": root} for root in roots]})
+        return Link(us, certificate, "eu")
+
+    with contextlib.closing(eventually(connect)) as link:
+        us.admin("PUT", "/meridian/v1/peers/eu", record)
+        # The connection ends within a second.
+        with contextlib.suppress(OSError):
+            link.may_announce(*roots)
+    assert trusted(us, "eu") == before
+
+
 def audited(site, **fields):
     lines = (site.directory / "audit").read_text().split("\n")[:-1]
     return [line for line in map(json.loads, lines) if fields.items() <= line.items()]

@@ -29,6 +29,8 @@ struct SecretsCommand: AsyncParsableCommand {
     var keys: AuthorityDirectory {
       get throws {
         try CertsCommand.Init.check(region: region)
+        // The brokers' certificate is REGION.crt, in the directory of ca.crt.
+        guard region != "ca" else { throw ValidationError("invalid region name \"ca\": it is reserved; use e.g. ca-1") }
         return AuthorityDirectory(authority.path, region: region)
       }
     }
@@ -130,12 +132,12 @@ struct SecretsCommand: AsyncParsableCommand {
       example: "secrets continue --region us --host us.example.com")
 
     @OptionGroup var place: Place
-    @Option(help: "Time for the processes to reload their files (default: 12s).") var reloadTime: RelativeTime?
+    @Option(help: "Time for the processes to reload their files (default: 15s).") var reloadTime: RelativeTime?
 
     func run() async throws {
       // A step whose files could not be written must not be confirmed.
       let delivered: KeyRing = try place.issue()
-      if !delivered.isSettled { try await pause(for: Duration.seconds(reloadTime?.seconds ?? 12)) }
+      if !delivered.isSettled { try await pause(for: Duration.seconds(reloadTime?.seconds ?? 15)) }
       try report(place.issue { try $0.confirm(delivered) })
     }
   }
