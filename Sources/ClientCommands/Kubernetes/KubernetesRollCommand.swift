@@ -27,7 +27,7 @@ struct KubernetesRollCommand: AsyncParsableCommand {
     while true {
       do { try await roller.step() } catch { Output.note("trying again: \(error)\n") }
       fflush(nil)
-      try await pause(for: .seconds(3))
+      try await pause(for: .seconds(roller.isIdle ? 10 : 3))
     }
   }
 }
@@ -39,6 +39,8 @@ private struct Roller {
   private var steps: [String: Rollout.Step] = [:]
 
   init(_ release: KubernetesRelease) { self.release = release }
+
+  var isIdle: Bool { !steps.isEmpty && steps.values.allSatisfy { $0 == .done } }
 
   mutating func step() async throws {
     let status: KubernetesRelease.Status = try await release.status()
