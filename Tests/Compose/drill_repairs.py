@@ -102,7 +102,7 @@ def test_brokers_and_proxies_come_and_go(site):
 
 def test_a_space_alarm_does_not_stop_a_roll(site):
     with site.drill("raise etcd's quota during a space alarm"):
-        site.run("us", "ETCD_QUOTA_BYTES=16384 docker/site.sh compose up -d --no-deps etcd-1 etcd-2 etcd-3")
+        site.run("us", "ETCD_QUOTA_BYTES=16384 docker/site.sh compose up -d --no-deps etcd-3")
         site.doctor(1, "clear-alarm")
         repair(site, "Raise the quota")
         repair(site, "Clear a space alarm")
