@@ -43,6 +43,8 @@ struct MembersCommand: AsyncParsableCommand {
             "\(shortage.kind)", "-", "-", "missing", "only \(shortage.known) of \(shortage.expected) have started")
         }
         table.print(tables.layout)
+        Output.lines(
+          list.etcdAlarms.map { "etcd has raised the alarm \($0); `meridian etcd members` shows the remedy." })
       }
       guard unread.isEmpty else { throw CommandFailure(lines: ["the list is incomplete:"] + unread) }
       if check, !isWhole { throw ExitCode(1) }
