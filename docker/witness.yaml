@@ -64,7 +64,7 @@ services:
       certs: { condition: service_completed_successfully }
     healthcheck:
       test: [CMD, meridian, health, --admin-url, "https://localhost:${PORTS:-}${ADMIN_TLS_PORT:-8443}"]
-      interval: 5s
+      interval: ${HEALTH_INTERVAL:-5s}
       timeout: 12s
       start_period: 60s
       retries: 3
