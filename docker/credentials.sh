@@ -52,6 +52,7 @@ print_rotation_steps() { # action, keys...
   if [[ "$* " == add*" token-key "* ]]; then echo "Give each application a new token: $0 token ROLE"; fi
   if [[ "$* " == add*" ca "* ]]; then echo "Give each client the new ca.crt, and check the other sites: meridian join $region OTHER... --dry-run"; fi
   if [[ "$* " == replace*" ca "* ]]; then echo "The other sites trust the old CA until you run: meridian join $region OTHER..."; fi
+  if [ "$1" = continue ]; then echo "If you have replaced a leaked CA, run: meridian join $region OTHER..."; fi
   if [ "$1" = add ]; then echo "When all clients have changed, run: $0 rotate retire ${*:2}"; fi
   is_witness || echo "Take a new backup, because an earlier one restores the old keys."
 }
