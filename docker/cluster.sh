@@ -110,9 +110,8 @@ require_tools() {
 # Runs a script in the network of `region`, with etcd's address and a certificate for it. Its function `metadata` is
 # `meridian metadata` of any release.
 with_etcd() { # script, arguments...
-  local network=region
-  if [[ ,$layout == *,etcd-?@* ]]; then network=edge; fi
-  docker run --rm -i --no-healthcheck --log-driver none --network "$(project "$region")_$network" \
+  local id
+  id=$(docker create --rm -i --no-healthcheck --log-driver none --network "$(project "$region")_region" \
     -e MERIDIAN_METADATA_STORE_URL="${ETCD_URL:-etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379}" \
     -eMERIDIAN_METADATA_{TRUST=/certs/inside/ca.crt,CERT=/certs/inside/proxy.crt,KEY=/certs/inside/proxy.key} \
     -v "$(project "$region")_proxy-certs:/certs:ro" --entrypoint sh "$tools_image" -ec '
@@ -120,7 +119,10 @@ with_etcd() { # script, arguments...
         meridian metadata "$@" --metadata-trust $MERIDIAN_METADATA_TRUST --metadata-cert $MERIDIAN_METADATA_CERT \
           --metadata-key $MERIDIAN_METADATA_KEY
       }
-      '"$1" sh "${@:2}"
+      '"$1" sh "${@:2}") || return
+  # The network `region` has no route to other hosts.
+  if [[ $layout == *@* ]]; then docker network connect bridge "$id"; fi
+  docker start -ai "$id"
 }
 
 # Runs a command of the CLI that needs only etcd, and so works while the brokers are down.

@@ -100,7 +100,7 @@ add_hosts() { # addresses...
   with_store ok-to-stop --each etcd bookie broker --wait "$stop_timeout" >/dev/null || fail "repair the site first; see \`$0 meridian doctor\`"
   # Until their restart, this lets the members reach those that already use their host's address.
   for member in $(members etcd) $(members bookie); do
-    [[ ,$layout == *,$member@* ]] || docker network connect "$(project "$region")_edge" "$(container "$region" "$member")" 2>/dev/null || true
+    [[ ,$layout == *,$member@* ]] || docker network connect bridge "$(container "$region" "$member")" 2>/dev/null || true
   done
   for host; do
     for kind in bookie broker proxy; do
@@ -114,7 +114,8 @@ add_hosts() { # addresses...
     member=$(listed '@HOST@ @NAME@' etcd | tr , '\n' | awk 'seen[$1]++ && !found++ { print $2 }')
     if [ -n "$member" ] && [ -z "$(members_on "$host" etcd)" ]; then replace_member "$member" "$host"; fi
   done
-  for member in $(members); do
+  # etcd comes last, because until their restart the others know only the member that has stayed here.
+  for member in $(members "bookie broker proxy etcd"); do
     require_ok_to_stop "$region" "$member"
     [[ ,$layout == *,$member@* ]] || set_entry "$member" "$member@$address"
     on "$(host_of "$member")" start_services "$region" "$member" "$member"

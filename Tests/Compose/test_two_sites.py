@@ -30,6 +30,7 @@ def sites(tmp_path_factory):
         sites.run(place, re.sub(r".*(# automatic failover|shareCredentials|replicateSubscriptions).*\n", "", script))
         for site in SITES:
             sites.run(place, f"ssh {site}.example.com meridian/docker/site.sh token shop >{site}/shop.token")
+        assert "order 1" in sites.follow("Verify").splitlines()
         yield sites
 
 
@@ -130,7 +131,6 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
     prepared = sites.fail_over("prepare")
     assert "No problems found" in prepared
     url = re.search(r"pulsar\+ssl://[\d.:]+(,[\d.:]+){3}", prepared)[0]
-    sites.run("workstation", "meridian produce acme/orders/created 'order 1' --context us")
     credentials = sites.file("us", "shop.token"), sites.workstation / "all-regions.crt"
     sites.run(
         "workstation", f"meridian topics create-partitioned-topic acme/orders/orders -p {PARTITIONS} --context us"
@@ -189,7 +189,6 @@ def test_metadata_is_restored_from_a_backup(sites):
 def test_a_witness_lets_the_standby_take_over(sites):
     """Comes last, because it leaves `us` down."""
     sites.follow(r"[34]\.")
-    assert "order 1" in sites.follow("Verify").splitlines()
     sites.run(WITNESS, "docker/site.sh compose exec -T witness test -s /data/from-env.log")
     assert sites.polled_url("us") == sites.polled_url("eu") == sites.url("us")
     sites.run("workstation", "meridian produce acme/orders/last acknowledged --context us")
