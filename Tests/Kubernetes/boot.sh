@@ -146,6 +146,8 @@ cgroupsPerQOS: false
 enforceNodeAllocatable: []
 failCgroupV1: false
 failSwapOn: false
+# How soon a pod sees a changed Secret.
+syncFrequency: 10s
 oomScoreAdj: 0
 maxOpenFiles: $(ulimit -Hn)
 makeIPTablesUtilChains: false

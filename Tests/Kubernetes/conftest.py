@@ -17,5 +17,5 @@ def shell(request):
 @pytest.fixture(scope="session")
 def region(shell):
     with DrilledRegion(shell) as region:
-        region.install()
+        region.install(values={"keys": {"reloadSeconds": 35}})
         yield region

@@ -21,9 +21,10 @@ class DrilledRegion(Release):
     def __exit__(self, *_):
         print("", *self._results, sep="\n")
 
-    def install(self, chart="charts/meridian", options=""):
+    def install(self, chart="charts/meridian", options="", values=None):
         self.shell.follow("values", regions="us")
         self.shell.add_values("common.yaml", {"minReadySeconds": 1} | dict.fromkeys(ROLES, SMALL))
+        self.shell.add_values("common.yaml", values or {})
         say("installing")
         self.shell.run(f"helm install meridian {chart} -n meridian-us -f common.yaml -f us.yaml --wait {options}")
         self.login()

@@ -52,6 +52,7 @@ def test_meridian_returns_and_keeps_the_newer_etcd(region):
     pods = region.pods()
     assert region.shell.attempt("helm rollback meridian 1 -n meridian-us").returncode != 0
     assert "toolsImage.tag" in region.job_log("secrets") and not region.replaced_since(pods)
+    region.shell.run("helm rollback meridian -n meridian-us")
     with region.drill("return to 0.3.0"):
         region.shell.follow("return")
     assert "0.3.0" in region.kubectl("exec meridian-broker-0 -- meridian --version")
