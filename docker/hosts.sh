@@ -11,7 +11,7 @@ pipe_to() { # host, function, arguments...
 
 on() { if [ "$1" = "$address" ]; then "${@:2}"; else pipe_to "$@" </dev/null; fi; } # host, function, arguments...
 
-is_reachable() { [[ " ${unreachable:-} " != *" $1 "* ]]; }
+is_reachable() { [[ $1 == "$address" || " ${unreachable:-} " != *" $1 "* ]]; }
 
 # Sets `unreachable`. A host that was down during a change must not undo it, so each change raises REVISION.
 survey_hosts() {

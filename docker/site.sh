@@ -86,7 +86,7 @@ save_environment() {
     if [ -n "${!variable+set}" ]; then save "$variable" "${!variable}"; fi
   done
   # An image without the tools is not worth keeping when Meridian's image changes.
-  has_tools "$tools_image" || save TOOLS_IMAGE ""
+  [ -z "${tools_image:-}" ] || has_tools "$tools_image" || save TOOLS_IMAGE ""
 }
 
 check_address() {
