@@ -292,6 +292,7 @@ def test_bookies_are_emptied_before_they_leave_and_can_return(api, tmp_path):
         cluster.end("bookie-3", signal.SIGTERM)
         eventually(lambda: states()["bookie-3"] == "unavailable", within=60)
         assert "is down" not in cluster.cli("health")
+        assert "bookie-3" not in cluster.cli("members", "list")
 
         scale(4, address=nobody)
         cluster.start("bookie-3")

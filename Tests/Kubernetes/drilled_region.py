@@ -37,6 +37,7 @@ class DrilledRegion(Release):
     def create_token(self):
         self.shell.run(
             "kubectl get secret meridian-authority -n meridian-us -o jsonpath='{.data.tokens\\.private}' | base64 -d >key\n"
+            "rm -f shop.token\n"
             "meridian tokens create --private-key key --subject shop --expiry-time 1d --output shop.token"
         )
 
