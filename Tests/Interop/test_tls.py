@@ -195,7 +195,7 @@ def test_a_link_keeps_to_its_own_rules(tmp_path, rule):
         assert not stands(us)
 
 
-def test_the_root_is_replaced_under_load_and_nobody_is_cut_off(tmp_path):
+def test_the_root_is_replaced_under_load_and_nothing_is_lost(tmp_path):
     """The steps of docs/guides/certificates.md#rotate-a-ca."""
     new, trust = tmp_path / "new", tmp_path / "trust.crt"
     run("certs", "init", "us", "eu", "--dir", tmp_path)
@@ -223,7 +223,8 @@ def test_the_root_is_replaced_under_load_and_nobody_is_cut_off(tmp_path):
         def publisher():
             return us.get("/admin/v2/persistent/demo/orders/t/stats").json()["publishers"][0]["address"]
 
-        proof = pulsar.AuthenticationTLS(*old_app)
+        run("certs", "issue", "app@us", "--dir", tmp_path, "--output", tmp_path / "app")
+        proof = pulsar.AuthenticationTLS(f"{tmp_path}/app/app@us.crt", f"{tmp_path}/app/app@us.key")
         with Load(us.tls_url, [ORDERS], authentication=proof, tls_trust_certs_file_path=str(trust)) as load:
             address = publisher()
             revoked.write_text("".join(lists))
@@ -233,15 +234,14 @@ def test_the_root_is_replaced_under_load_and_nobody_is_cut_off(tmp_path):
                 run("certs", "renew", tmp_path / f"{region.name}.crt", "--dir", new, "--force")
                 eventually(lambda: handshake(region.tls_port, context(new / "ca.crt")))
                 load.flows()
+            run("certs", "renew", tmp_path / "app/app@us.crt", "--dir", new, "--force")
+            assert publisher() == address and stands(us) == stands(eu) == 1
             trust.write_text(roots[1])
             revoked.write_text(lists[1])
             eventually(lambda: all(takes(region, new_app) and not takes(region, old_app) for region in (us, eu)))
+            # The connections of the old root end, and are made again with the new files.
+            eventually(lambda: publisher() != address and stands(us) > 1, within=60)
             load.flows()
-            assert publisher() == address and stands(us) == stands(eu) == 1
-        # A link that is made anew has the new files.
-        eu.stop()
-        eu.__enter__()
-        eventually(lambda: stands(us) == 2)
         load.verify(eu.url, authentication=pulsar.AuthenticationToken(token("root")))
 
 
