@@ -17,6 +17,9 @@ is_reachable() { [[ $1 == "$address" || " ${unreachable:-} " != *" $1 "* ]]; }
 survey_hosts() {
   local host theirs
   unreachable=""
+  if [[ $layout == *@* && ,$layout, =~ ,[^,@]+, ]] && ! docker volume inspect "$(project "$region")_etcd-1" >/dev/null 2>&1; then
+    fail "\`add host\` is unfinished; repeat it on the host where it was started"
+  fi
   for host in $(hosts | tail -n +2); do
     # shellcheck disable=SC2016
     if ! theirs=$(over_ssh "$host" sh -c '[ ! -f "$0" ] || sed -n s/^REVISION=//p "$0"' "$settings" </dev/null); then
@@ -114,8 +117,7 @@ add_hosts() { # addresses...
     member=$(listed '@HOST@ @NAME@' etcd | tr , '\n' | awk 'seen[$1]++ && !found++ { print $2 }')
     if [ -n "$member" ] && [ -z "$(members_on "$host" etcd)" ]; then replace_member "$member" "$host"; fi
   done
-  # etcd comes last, because until their restart the others know only the member that has stayed here.
-  for member in $(members "bookie broker proxy etcd"); do
+  for member in $(members bookie) $(members_on "$address" "broker proxy"); do
     require_ok_to_stop "$region" "$member"
     [[ ,$layout == *,$member@* ]] || set_entry "$member" "$member@$address"
     on "$(host_of "$member")" start_services "$region" "$member" "$member"
@@ -123,6 +125,8 @@ add_hosts() { # addresses...
     if [[ $member == broker-* ]]; then forget "$member"; fi
   done
   publish_layout
+  # The other hosts now know the proxies' addresses, and no member depends on the etcd member that has stayed here.
+  update_members "broker proxy etcd"
   expect_members "$region"
   quietly run_cli "$region" autorecovery audit
   print_next_steps
