@@ -23,9 +23,7 @@ package struct ReplicaCensus: Sendable {
   /// Every bookie that has not been decommissioned, with its registration if it is running.
   package func bookies() async throws -> [(id: String, info: BookieInfo?)] {
     let registered: [String: BookieInfo] = try await BookieRegistration.readAll(store) { _ in }
-    // A StatefulSet's removed bookie keeps its cookie, so that it can return. Ledgers that still need one are under-replicated.
-    let leaving: Set<String> = try await names(below: BookieRegistration.draining)
-    return try await names(below: BookieRegistration.cookies).subtracting(leaving).union(registered.keys).sorted().map {
+    return try await names(below: BookieRegistration.cookies).union(registered.keys).sorted().map {
       ($0, registered[$0])
     }
   }

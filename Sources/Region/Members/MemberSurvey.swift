@@ -92,7 +92,10 @@ package struct MemberSurvey: MemberAuthority {
     let census = ReplicaCensus(store)
     let all: [(id: String, info: BookieInfo?)] = try await census.bookies()
     let inLimbo: Set<String> = try await census.bookiesInLimbo()
-    return all.map { id, info in
+    // A StatefulSet's removed bookie keeps its cookie, so that it can return. Ledgers that still need one are under-replicated.
+    let draining: String = "/bookies/draining/"
+    let leaving: [String] = try await store.keys(prefix: draining)
+    return all.filter { $0.info != nil || !leaving.contains(draining + $0.id) }.map { id, info in
       var member = Member(.bookie, id, address: info.map { "\(HostText(host: $0.host, port: $0.port))" })
       member.isInService = info.map { !$0.isReadOnly && !$0.isDraining } ?? false
       if info == nil {
