@@ -1,5 +1,6 @@
 import java.util.*;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.pulsar.client.api.*;
 import org.apache.pulsar.client.impl.*;
 
@@ -10,7 +11,7 @@ import org.apache.pulsar.client.impl.*;
  * answers "home" with "TOPIC home 1" if AutoClusterFailover has selected its primary.
  */
 public class MovingClients {
-  static final Map<String, AutoClusterFailover> failovers = new HashMap<>();
+  static final Map<String, BooleanSupplier> isHome = new HashMap<>();
 
   public static void main(String[] arguments) throws Exception {
     Map<String, Producer<byte[]>> producers = new HashMap<>();
@@ -22,8 +23,7 @@ public class MovingClients {
         continue;
       }
       if (words[0].equals("home")) {
-        AutoClusterFailover failover = failovers.get(topic);
-        if (failover.getServiceUrl().equals(failover.getPrimary())) report(topic, "home", "1".getBytes());
+        if (isHome.get(topic).getAsBoolean()) report(topic, "home", "1".getBytes());
         continue;
       }
       PulsarClient client = connect(topic, words[2], words[3], words[4], arguments[0], arguments[1]);
@@ -43,10 +43,13 @@ public class MovingClients {
     ClientBuilder builder = PulsarClient.builder().authentication(AuthenticationFactory.token(token))
         .tlsTrustCertsFilePath(ca).maxBackoffInterval(1, TimeUnit.SECONDS).ioThreads(1).listenerThreads(1);
     switch (mode) {
-      case "auto" -> builder.serviceUrlProvider(failovers.computeIfAbsent(topic, key ->
-          (AutoClusterFailover) AutoClusterFailover.builder().primary(url).secondary(List.of(other))
-              .failoverDelay(300, TimeUnit.MILLISECONDS).switchBackDelay(300, TimeUnit.MILLISECONDS)
-              .checkInterval(200, TimeUnit.MILLISECONDS).build()));
+      case "auto" -> {
+        ServiceUrlProvider provider = AutoClusterFailover.builder().primary(url).secondary(List.of(other))
+            .failoverDelay(300, TimeUnit.MILLISECONDS).switchBackDelay(300, TimeUnit.MILLISECONDS)
+            .checkInterval(200, TimeUnit.MILLISECONDS).build();
+        isHome.put(topic, () -> provider.getServiceUrl().equals(url));
+        builder.serviceUrlProvider(provider);
+      }
       case "controlled" -> builder.serviceUrlProvider(ControlledClusterFailover.builder().defaultServiceUrl(url)
           .urlProvider(other).urlProviderHeader(Map.of("Authorization", "Bearer " + token))
           .checkInterval(500, TimeUnit.MILLISECONDS).build());
