@@ -133,6 +133,22 @@ def test_a_member_with_damaged_data_is_replaced(site, load):
     assert (site.directory / "e1/member.replaced/snap/db").read_bytes() == b"damaged"
 
 
+def test_an_interrupted_replacement_is_reported_and_finished(site):
+    members = json.loads(site.direct("etcd", "members", "--json"))["members"]
+    site.wipe("e2")
+    removal = {"ID": str(int(members[2]["id"], 16))}
+
+    def is_removed():
+        answer = requests.post(site.etcd_url("e0") + "/v3/cluster/member/remove", json=removal, timeout=30)
+        return answer.ok or "member not found" in answer.text
+
+    eventually(is_removed, within=60, every=1)
+    site.settles({"(removed member)": "missing"})
+    assert "would lose its quorum" in site.direct("ok-to-stop", "e0", code=1)
+    site.start("e2")
+    site.settles()
+
+
 def test_a_bookie_that_does_not_answer_is_reported(site):
     # The bookie keeps its registration, but advertises an address on which it does not listen.
     command = site.commands["bookie-2"]

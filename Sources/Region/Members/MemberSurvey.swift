@@ -13,10 +13,13 @@ import Transport
 package struct MemberSurvey: MemberAuthority {
   private let store: Result<any MetadataStore, any Error>
   private let etcd: EtcdAdmin?
+  private let etcdAddresses: Int
 
-  /// - Parameter store: an error if etcd has no quorum. Its members can be listed anyway.
-  package init(store: Result<any MetadataStore, any Error>, etcd: EtcdAdmin?) {
-    (self.store, self.etcd) = (store, etcd)
+  /// - Parameters:
+  ///   - store: an error if etcd has no quorum. Its members can be listed anyway.
+  ///   - url: the metadata store URL.
+  package init(store: Result<any MetadataStore, any Error>, etcd: EtcdAdmin?, url: String = "") {
+    (self.store, self.etcd, etcdAddresses) = (store, etcd, ListText.read(url).count)
   }
 
   package func list() async throws -> MemberList { await survey().list }
@@ -74,6 +77,13 @@ package struct MemberSurvey: MemberAuthority {
       metadataProblem = ErrorText.describe(error)
     }
     var list: MemberList = roster.list(registered: registered, etcd: view, nowMs: WallClock.nowMs())
+    // Between the two steps of a replacement, etcd would look like a whole cluster that never had a spare.
+    if let count = view?.members.count, count < etcdAddresses, count.isMultiple(of: 2) {
+      var absent = Member(.etcd, "(removed member)")
+      absent.mark(.missing, "the metadata store URL lists \(etcdAddresses) members, but the cluster has \(count)")
+      absent.sinceMs = roster.troublesSinceMs[absent.key]
+      list.members.insert(absent, at: count)
+    }
     (list.etcdProblem, list.metadataProblem) = (etcdProblem, metadataProblem)
     return Findings(roster: roster, list: list)
   }

@@ -46,7 +46,7 @@ struct MemberUpkeep: Sendable {
     }
     let etcd = try EtcdAdmin(url: url, tls: configuration.metadataTLS, rules: configuration.clientTLSRules)
     parts.add("the etcd connections") { await etcd.close() }
-    let survey = MemberSurvey(store: .success(metadata), etcd: etcd)
+    let survey = MemberSurvey(store: .success(metadata), etcd: etcd, url: url)
     // A space alarm can leave the region without a leading broker.
     repeating("maintain the list of members", every: .seconds(5)) {
       if ownership.isLeader || ownership.watch.map.leader == nil { try await survey.maintain() }

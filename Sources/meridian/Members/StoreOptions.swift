@@ -48,7 +48,7 @@ struct MemberOptions: ParsableArguments {
           opened = .failure(MemberError("the metadata store is empty; check the path in its URL"))
         }
       }
-      let value: Value = try await body(MemberSurvey(store: opened, etcd: etcd))
+      let value: Value = try await body(MemberSurvey(store: opened, etcd: etcd, url: url))
       await parts.stop()
       return value
     }
