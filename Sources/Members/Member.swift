@@ -94,7 +94,7 @@ package protocol MemberAuthority: Sendable {
   func list() async throws -> MemberList
   /// - Parameter oneAtATime: judges each member alone, instead of all together.
   func judgeStop(of names: [String], oneAtATime: Bool) async throws -> StopVerdict
-  /// Stops expecting a broker or proxy. An unknown name is no error.
+  /// Stops expecting a broker or proxy. An unknown name is ignored.
   func remove(_ name: String) async throws
   /// Sets the number of members of the given kinds.
   func expect(_ counts: [Member.Kind: Int]) async throws
