@@ -100,7 +100,7 @@ struct AdminRESTTests {
       "refill":
         #"{"id":1,"purpose":"refill","region":"us","sources":["eu"],"lostRegions":[],"holdsProducers":true,"bytesPerSecond":0}"#,
       "migration": "false", "replicationQuorum": #"{"regions":2}"#, "replicateSubscriptions": "true",
-      "linkCompression": "false", "lagTarget": "2000",
+      "linkCompression": "false", "lagTarget": "2000", "singleNamespaceTransactions": "true",
     ]
     let objects: Set<String> = [
       "dispatchRate", "subscriptionDispatchRate", "replicatorDispatchRate", "subscribeRate", "publishRate",

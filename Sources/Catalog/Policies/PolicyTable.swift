@@ -288,6 +288,14 @@ public final class PolicyTable: Sendable {
   .nullBody(.setsZero)
   .arrives(.synced)
 
+  package let singleNamespaceTransactions: Policy<Bool> = Policy(
+    "whether transactions that also use another namespace are refused"
+  )
+  .namespace("singleNamespaceTransactions")
+  .byDefault(false).shown(ifUnset: false)
+  .verb("single-namespace-transactions", .toggle(), example: "--enable")
+  .arrives(.synced)
+
   package let maxMessageSize = Policy<Int>("the maximum message size")
     .topic("maxMessageSize")
     .checkedByRoute(PolicyCheck.notNegative("maxMessageSize"))
