@@ -6,12 +6,12 @@ import Testing
 @Suite(.oneCore) struct AuditScheduleTests {
   private static func make(
     delay: Int64 = 1_000, contents: Int64 = 0, placement: Int64 = 0,
-    times: UnderReplicationStore.AuditTimes = .init(bookies: 1)
+    times: UnderReplicationStore.AuditTimes = .init(bookies: 1), expected: Set<String>? = nil
   ) -> AuditSchedule {
     AuditSchedule(
       limits: .init(
         bookieCheckIntervalMs: 1_000_000, contentCheckIntervalMs: contents, placementCheckIntervalMs: placement,
-        lostBookieDelayMs: delay), times: times, nowMs: 10_000)
+        lostBookieDelayMs: delay), times: times, nowMs: 10_000, expected: expected)
   }
 
   private static func tick(
@@ -39,6 +39,13 @@ import Testing
       Self.tick(&schedule, nowMs: 11_000, usable: Self.all, isRequested: false) == [.bookies(waitingFor: [])])
     #expect(
       Self.tick(&schedule, nowMs: 11_001, usable: Self.all, isRequested: false) == [])
+  }
+
+  @Test func aNewAuditorStopsWaitingWhenNoBookieIsAway() {
+    var schedule = Self.make(expected: Self.all)
+    #expect(Self.tick(&schedule, nowMs: 10_000, usable: ["a", "b", "c"], isRequested: false) == [])
+    #expect(Self.tick(&schedule, nowMs: 10_100, usable: Self.all, isRequested: false) == [.bookies(waitingFor: [])])
+    #expect(Self.tick(&schedule, nowMs: 11_000, usable: Self.all, isRequested: false) == [])
   }
 
   @Test func oneBookieIsWaitedForAndTwoAreNot() {

@@ -18,6 +18,8 @@ struct AuditSchedule {
 
   private let limits: Limits
   private let startMs: Int64
+  /// The bookies that belonged to the region when this auditor began.
+  private let expected: Set<String>?
   private(set) var times: UnderReplicationStore.AuditTimes
   private var present: Set<String>?
   private var missingSince: [String: Int64] = [:]
@@ -27,7 +29,8 @@ struct AuditSchedule {
   /// Losses that a check was put off for.
   private(set) var delayed: Int64 = 0
 
-  init(limits: Limits, times: UnderReplicationStore.AuditTimes, nowMs: Int64) {
+  init(limits: Limits, times: UnderReplicationStore.AuditTimes, nowMs: Int64, expected: Set<String>? = nil) {
+    self.expected = expected
     self.limits = limits
     self.times = times
     startMs = nowMs
@@ -50,8 +53,9 @@ struct AuditSchedule {
     // One that is away may be restarting. Two at once are not waited for: a third one could be too much.
     let due = missingSince.filter { missingSince.count > 1 || nowMs - $0.value >= limits.lostBookieDelayMs }
     let waitingFor = Set(missingSince.keys).subtracting(due.keys)
-    // Who was away when this auditor began is not known; it gets as long to come.
-    let isFirst = !isFirstCheckDone && nowMs - startMs >= limits.lostBookieDelayMs
+    // A bookie that was away when this auditor began gets as long to return.
+    let isFirst =
+      !isFirstCheckDone && (expected?.isSubset(of: usable) == true || nowMs - startMs >= limits.lostBookieDelayMs)
     var checks: [Check] = []
     if isRequested || !due.isEmpty || isFirst || isDue(limits.bookieCheckIntervalMs, times.bookies, nowMs) {
       // In the beginning an interval that has passed long ago must not overtake the delay.

@@ -50,7 +50,8 @@ struct Auditor {
         contentCheckIntervalMs: Self.milliseconds(configuration.auditorPeriodicCheckInterval),
         placementCheckIntervalMs: Self.milliseconds(configuration.auditorPeriodicPlacementPolicyCheckInterval),
         lostBookieDelayMs: Self.milliseconds(configuration.lostBookieRecoveryDelay)),
-      times: try await client.marks.auditTimes(), nowMs: UnderReplicationStore.nowMs())
+      times: try await client.marks.auditTimes(), nowMs: UnderReplicationStore.nowMs(),
+      expected: try await client.knownBookies())
     var times = schedule.times
     var damage: [String: MetadataVersion] = [:]
     var limbo = LimboAudit(client: client, metadata: metadata, statistics: statistics, logger: logger)
@@ -67,7 +68,7 @@ struct Auditor {
       let checks = schedule.tick(
         nowMs: UnderReplicationStore.nowMs(), usable: usable, isRequested: requested != nil)
       if schedule.delayed > delayed { statistics.add { $0.bookieAuditsDelayed += 1 } }
-      for check in checks { try await run(check, lease) }
+      for check in checks { try await run(check, usable: usable, lease) }
       try await collectDamage(&damage)
       try await limbo.look { !lease.isExpired }
       if let requested { try await client.marks.auditDone(requested) }
@@ -78,14 +79,15 @@ struct Auditor {
     }
   }
 
-  private func run(_ check: AuditSchedule.Check, _ lease: MetadataLease) async throws {
+  private func run(_ check: AuditSchedule.Check, usable: Set<String>, _ lease: MetadataLease) async throws {
     let proceed: @Sendable () async throws -> Void = {
       try Task.checkCancellation()
       guard !lease.isExpired else { throw LedgerError.metadata("this process is no longer the auditor.") }
     }
     switch check {
     case .bookies(let waitingFor):
-      try await checkBookies(waitingFor, proceed)
+      // A bookie that left after the schedule was asked still gets its delay.
+      try await checkBookies(waitingFor.union(usable), proceed)
       statistics.add { $0.bookieAudits += 1 }
     case .contents:
       try await checkContents(proceed)
