@@ -1,6 +1,7 @@
 """`meridian kubernetes`, against an API server that the test runs itself."""
 
 import base64
+import concurrent.futures
 import copy
 import http.server
 import json
@@ -299,6 +300,25 @@ def test_bookies_are_emptied_before_they_leave_and_can_return(api, tmp_path):
         scale(4, "--finish", address=address)
         eventually(lambda: states()["bookie-3"] == "writable", within=60)
         assert api.state == {"bookies": "4"}
+
+
+def test_a_bookie_that_starts_or_stops_is_listed_exactly_once(tmp_path):
+    def watch(state):
+        deadline = time.monotonic() + 60
+        while time.monotonic() < deadline:
+            listed = cluster.admin("GET", "/api/v1/bookie/list_all")
+            assert [one["bookieId"] for one in listed] == ["bookie-1", "bookie-2", "bookie-3"]
+            if listed[-1]["state"] == state:
+                return True
+
+    with Cluster(tmp_path, brokers=1) as cluster, concurrent.futures.ThreadPoolExecutor(4) as pool:
+        for _ in range(3):
+            stopped = pool.map(watch, ["unavailable"] * 4)
+            cluster.end("bookie-3", signal.SIGTERM)
+            assert all(stopped)
+            started = pool.map(watch, ["writable"] * 4)
+            cluster.start("bookie-3")
+            assert all(started)
 
 
 def deploy(api, **states):

@@ -121,9 +121,8 @@ struct AutoRecoveryRoutes {
 
   /// A name that was mistyped must not drain anything, or seem to.
   private static func requireKnown(_ bookie: String, _ services: BookieAdminServices) async throws {
-    let operations = try services.operations
-    if try await operations.bookies().contains(where: { $0.id == bookie }) { return }
-    if try await operations.unavailableBookies().contains(bookie) { return }
+    let (registered, unavailable) = try await services.operations.allBookies()
+    if registered.contains(where: { $0.id == bookie }) || unavailable.contains(bookie) { return }
     throw AdminFailure(404, "Bookie \(bookie) not found")
   }
 }

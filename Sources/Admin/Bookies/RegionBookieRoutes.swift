@@ -97,9 +97,9 @@ struct RegionBookieRoutes {
     }
     routes.get("\(base)/cluster_info", needs: .observe) { _ in
       let operations = try services.operations
-      let bookies = try await operations.bookies()
+      let (bookies, unavailable) = try await operations.allBookies()
       let status = try await operations.autoRecoveryStatus()
-      let gone = try await operations.unavailableBookies().count
+      let gone = unavailable.count
       let readOnly = bookies.count { $0.isReadOnly }
       return try .json(
         Cluster(
@@ -109,9 +109,9 @@ struct RegionBookieRoutes {
           readonlyBookiesCount: readOnly, unavailableBookiesCount: gone))
     }
     routes.get("\(base)/list_all", needs: .observe) { _ in
-      let operations = try services.operations
+      let (registered, unavailable) = try await services.operations.allBookies()
       let local = Set(services.sources.bookies.map(\.bookieID))
-      var all = try await operations.bookies().map { bookie in
+      var all = registered.map { bookie in
         Registered(
           bookieId: bookie.id,
           state: bookie.isDraining ? "draining" : bookie.isReadOnly ? "read-only" : "writable", host: bookie.host,
@@ -119,7 +119,7 @@ struct RegionBookieRoutes {
           freeDiskBytes: bookie.freeDiskBytes,
           totalDiskBytes: bookie.totalDiskBytes, problem: bookie.problem, isLocal: local.contains(bookie.id))
       }
-      all += try await operations.unavailableBookies().map {
+      all += unavailable.map {
         Registered(bookieId: $0, state: "unavailable", isLocal: local.contains($0))
       }
       return try .json(all.sorted { $0.bookieId < $1.bookieId })

@@ -150,13 +150,14 @@ public struct LedgerOperator: Sendable {
 
   /// The bookies that have an identity in the region and are not registered: they are down, or were never taken out of
   /// service.
-  public func unavailableBookies() async throws -> [String] {
-    let store = client.marks.store
-    try await client.directory.refresh()
-    let registered = client.directory.registered
-    return try await store.keys(prefix: BookieRegistration.cookies)
+  public func unavailableBookies() async throws -> [String] { try await allBookies().unavailable }
+
+  /// Both lists from one reading of the registrations, so that a bookie that starts or stops meanwhile is in exactly one.
+  package func allBookies() async throws -> (registered: [BookieInfo], unavailable: [String]) {
+    let registered: [BookieInfo] = try await bookies()
+    let known: [String] = try await metadata.keys(prefix: BookieRegistration.cookies)
       .map { String($0.dropFirst(BookieRegistration.cookies.count)) }
-      .filter { registered[$0] == nil }.sorted()
+    return (registered, Set(known).subtracting(registered.map(\.id)).sorted())
   }
 
   /// Sets a bookie's failure domain (a path such as `/zone-a/rack-3`) and its affinity group; they go before what the
