@@ -18,8 +18,8 @@ extension Subscription {
       start = run.upperBound
     }
     replica?.acknowledged(markDeleteBefore: before, isCumulative: false)
-    if let compacted = activeCompacted {
-      for id in ids { compacted.acknowledge(id, isCumulative: false) }
+    if let compacted, compacted.isActive || consumer.options.wantsCompacted {
+      for id in ids where mayBeInView(id.position) { compacted.acknowledge(id, isCumulative: false) }
       settleCompacted()
     }
     guard messages > 0 else { return nil }
@@ -40,9 +40,7 @@ extension Subscription {
       if !consumer.hasAcknowledgedCumulatively { consumer.hasAcknowledgedCumulatively = isOwn(id.position) }
       replica?.acknowledgedCumulatively(id.position, by: consumer)
     }
-    if let compacted = activeCompacted, isPlausible(id.position),
-      replica == nil || log.contains(id.position) || id.position < readAhead.frontier
-    {
+    if let compacted, compacted.isActive || consumer.options.wantsCompacted, mayBeInView(id.position) {
       compacted.acknowledge(id, isCumulative: true)
     }
     defer { settleCompacted() }
@@ -54,7 +52,7 @@ extension Subscription {
     if id.position > after { replica?.reporter.changed(blockOf: id.position) }
     replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
     guard after != before else { return nil }
-    let messages = before.ledgerID == after.ledgerID ? max(1, Int(after.entryID - before.entryID)) : 1
+    let messages: Int = max(1, Int(log.messageCount(after: before, through: after)))
     countAcknowledged(messages, by: consumer, markDeleteBefore: before)
     if after >= readAhead.frontier {
       rewind()
@@ -94,6 +92,12 @@ extension Subscription {
     position.ledgerID >= 0 && position.entryID >= 0 && position <= log.lastConfirmed
   }
 
+  /// The ID of a trimmed entry cannot be told from one that another region issued, unless dispatch has passed it.
+  private func mayBeInView(_ position: Position) -> Bool {
+    isPlausible(position)
+      && (replica == nil || log.contains(position) || activeCompacted != nil && position < readAhead.frontier)
+  }
+
   /// Whether this region has issued the id. An entry of the compacted view may be gone from the log.
   private func isOwn(_ position: Position) -> Bool {
     let range: MessageIDLevel = MessageIDLevel(epoch: 0, ledgerID: position.ledgerID)
@@ -109,14 +113,14 @@ extension Subscription {
     counters.lastAckedMs = nowMs
     guard cursor.markDelete != markDeleteBefore else { return }
     counters.lastMarkDeleteAdvancedMs = nowMs
-    if activeCompacted == nil { leaveView(readsLog: true) }
+    if activeCompacted == nil, compacted == nil || !consumer.options.wantsCompacted { leaveView(readsLog: true) }
   }
 
   /// A reader's next entries are about to be trimmed: it goes on with the first that is left.
   func overtaken(through last: Position) {
     if continuesInView(overtakenThrough: last) { return }
     let before = cursor.markDelete
-    counters.trimmedUnread += log.entryCount(from: max(readAhead.frontier, log.position(after: before)), through: last)
+    counters.trimmedUnread += log.messageCount(after: max(readAhead.frontier.preceding, before), through: last)
     cursor.acknowledgeCumulative(last)
     cursorAdvanced(from: before)
   }

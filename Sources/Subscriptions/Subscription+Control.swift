@@ -119,13 +119,23 @@ extension Subscription {
     try await eventLoop.submit { try self.requireNextInLog() }.get()
     let (position, skipped) = try await unacknowledgedMessage(number: count)
     guard let position else { return 0 }
-    try await advance(to: position, isEviction: false)
+    try await advance(to: position)
     return skipped
   }
 
-  /// As ``skip(_:)``, for a backlog quota. Other regions keep their copies of the entries.
-  package func evict(_ count: Int) async throws {
-    if let position = try await unacknowledged(number: count).0 { try await advance(to: position, isEviction: true) }
+  /// Acknowledges entries for a backlog quota, up to the first undecided message. Other regions keep their copies. On the loop.
+  /// - Returns: the number of entries with messages that were evicted.
+  package func evict(through last: Position) -> Int64 { state == .open ? drop(through: last) : 0 }
+
+  private func drop(through last: Position) -> Int64 {
+    let (before, border): (Position, Position) = (cursor.markDelete, min(last, log.lastVisible))
+    guard border > before else { return 0 }
+    let backlog: Int64 = cursor.messageBacklog.entries
+    cursor.acknowledgeCumulative(border)
+    replica?.expired(after: before, through: min(border, cursor.markDelete))
+    let dropped: Int64 = max(0, backlog - cursor.messageBacklog.entries)
+    cursorAdvanced(from: before)
+    return dropped
   }
 
   /// Acknowledges messages stored before `cutoffMs`.
@@ -165,15 +175,9 @@ extension Subscription {
   private func expire(through find: @escaping @Sendable (TopicLog) -> Position?) async throws -> Int64 {
     try await eventLoop.submit {
       try self.requireOpen()
-      let border = find(self.log).map { min($0, self.log.lastVisible) }
       self.counters.lastExpireMs = self.wallClockMs()
-      guard let border, border > self.cursor.markDelete else { return 0 }
-      let before = (position: self.cursor.markDelete, backlog: self.cursor.backlogEntries)
-      self.cursor.acknowledgeCumulative(border)
-      self.replica?.expired(after: before.position, through: min(border, self.cursor.markDelete))
-      let expired = max(0, before.backlog - self.cursor.backlogEntries)
-      self.counters.expired.record(messages: Int(expired), bytes: 0, now: .now())
-      self.cursorAdvanced(from: before.position)
+      let expired: Int64 = find(self.log).map(self.drop) ?? 0
+      if expired > 0 { self.counters.expired.record(messages: Int(expired), bytes: 0, now: .now()) }
       return expired
     }.get()
   }
@@ -234,16 +238,12 @@ extension Subscription {
     return (last, found)
   }
 
-  private func advance(to position: Position, isEviction: Bool) async throws {
+  private func advance(to position: Position) async throws {
     try await eventLoop.submit {
       try self.requireOpen()
       let before = self.cursor.markDelete
       self.cursor.acknowledgeCumulative(position)
-      if isEviction {
-        self.replica?.expired(after: before, through: position)
-      } else {
-        self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
-      }
+      self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
       self.cursorAdvanced(from: before)
     }.get()
     try await flushCursor()

@@ -17,12 +17,9 @@ extension Subscription {
     stats.msgRateRedeliver = counters.redelivered.rates(now: now).messages
     stats.messageAckRate = counters.acknowledged.rates(now: now).messages
     stats.chunkedMessageRate = Int(counters.chunks.rates(now: now).messages)
-    stats.msgBacklog = cursor.backlogEntries
-    stats.backlogSize = -1
-    if backlogSize {
-      let size = cursor.backlogEntries == 0 ? 0 : log.sizeInBytes(from: log.position(after: cursor.markDelete))
-      stats.backlogSize = size
-    }
+    let backlog: MessageBacklog = cursor.messageBacklog
+    stats.msgBacklog = backlog.entries
+    stats.backlogSize = backlogSize ? backlog.bytes : -1
     let delayed = usesShared ? min(stats.msgBacklog, Int64(shared.delayed.count(afterMs: wallClockMs()))) : 0
     stats.msgBacklogNoDelayed = max(0, stats.msgBacklog - delayed)
     stats.msgDelayed = delayed

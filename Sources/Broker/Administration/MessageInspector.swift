@@ -190,7 +190,7 @@ public final class MessageInspector: Sendable {
   public func backlogSize(of name: TopicName, from position: Position) async throws -> Int64 {
     let topic = try await topics.existingTopic(name)
     let position = try await idResolver.requireResolved(position, in: topic).position
-    return try await topic.onLoop { $0.log.sizeInBytes(from: position) }
+    return try await topic.onLoop { $0.log.messageSize(from: position) }
   }
 
   /// Nil unless the topic is persistent and loaded.

@@ -83,7 +83,7 @@ extension IdleSummary {
     backlogSinceMs = max(oldestMs, backlogStart.flatMap(topic.log.storedAfterMs) ?? 0)
     subscriptions = topic.subscriptions.map {
       Subscription(
-        name: $0.name, backlogEntries: $0.cursor.backlogEntries, backlogSize: $0.cursor.backlogSize,
+        name: $0.name, backlogEntries: $0.cursor.messageBacklog.entries, backlogSize: $0.cursor.messageBacklog.bytes,
         acknowledgedRanges: Int64($0.cursor.acknowledgedRanges))
     }
   }

@@ -27,13 +27,14 @@ final class CompactedDelivery {
   func rewind() { unacknowledged = UnacknowledgedEntries() }
 
   func isAcknowledged(_ position: Position) -> Bool {
-    if position <= cursor.markDelete, let start { return position < start }
+    if position <= cursor.markDelete, let start { return position < start || cursor.inView.contains(position) }
     return cursor.isAcknowledged(position)
   }
 
   /// The messages of a batch that are neither acknowledged nor compacted out; nil for all.
   func remainingBits(of entry: LogEntry, messages: Int) -> [Int64]? {
-    let unacknowledged: [Int64]? = cursor.remainingBatchBits(entry.position)
+    let unacknowledged: [Int64]? =
+      cursor.remainingBatchBits(entry.position) ?? cursor.inView.remainingBits(at: entry.position)
     let kept: [Int64]? =
       entry.position <= compaction.view.horizon
       ? CompactedBatch.remainingBits(of: entry.payload, messages: messages)
@@ -45,7 +46,12 @@ final class CompactedDelivery {
   func delivered(_ position: Position, remaining: [Int64]?) { unacknowledged.delivered(position, remaining: remaining) }
 
   func acknowledge(_ id: Acknowledgement, isCumulative: Bool) {
-    unacknowledged.acknowledge(id.position, ackSet: id.effectiveAckSet)
+    let (first, remaining): (Position, [Int64]) =
+      unacknowledged.acknowledge(id.position, ackSet: id.effectiveAckSet) ?? (id.position, id.ackSet ?? [])
+    // Also for entries of the log: the mark-delete position passes them while an earlier one of the view is open.
+    if let start, id.position >= start {
+      cursor.editInView { $0.acknowledge(id.position, from: first, remaining: remaining) }
+    }
     guard isCumulative else { return }
     let next: Position = id.effectiveAckSet == nil ? id.position.successor : id.position
     unacknowledged.removeAll(before: next)

@@ -11,6 +11,7 @@ enum CompactedStart {
   static func set(_ position: Position?, of cursor: TopicCursor) {
     guard position != self.position(of: cursor) else { return }
     cursor.properties[.compactedLedger, .compactedEntry] = position
+    if !cursor.inView.isEmpty { cursor.editInView { $0.remove(before: position ?? .latest) } }
   }
 
   /// The start for a cursor that is put at `initial`; nil if the cursor alone can express it. On the log's loop.

@@ -63,6 +63,8 @@ extension Subscription {
     }
     readAhead.removeFirst(taken)
     budget -= taken
+    // If these entries were acknowledged earlier, no acknowledgement follows that would pass them.
+    if taken > 0, !cursor.inView.isEmpty { settleCompacted() }
   }
 
   /// Hides the removed messages of a batch from a consumer of the log. Returns whether any message is left to deliver.

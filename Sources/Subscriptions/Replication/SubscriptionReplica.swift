@@ -303,12 +303,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
     var excluded: OriginVector = record.excluded ?? [:]
     if progress.readsView, index.history.viewThrough != nil { excluded = excluded.lowered(to: record.start ?? [:]) }
     guard isKept else { return .busy }
-    guard let withheld else { return .applied(backlogEntries: cursor.backlogEntries, excluded: excluded) }
+    guard let withheld else { return .applied(backlogEntries: cursor.messageBacklog.entries, excluded: excluded) }
     let problem: String =
       "the copy in \(index.local.region) keeps acknowledged messages from \(withheld) on, because a transaction that may "
       + "have consumed them is void or lost there. A failover delivers them again; to give them up, run "
       + "`meridian topics expire-messages` there"
-    return .provisional(backlogEntries: cursor.backlogEntries, excluded: excluded, problem: problem)
+    return .provisional(backlogEntries: cursor.messageBacklog.entries, excluded: excluded, problem: problem)
   }
 
   /// Whether a `readCompacted` consumer may have been sent values here that it had already replaced in another region. That

@@ -183,9 +183,10 @@ final class CursorStore: @unchecked Sendable {
   }
 
   private static func fits(_ snapshot: CursorSnapshot) -> Bool {
-    guard !snapshot.hasLargeAttachment else { return false }
-    let bytes = snapshot.bitmaps.reduce(0) { $0 + $1.chunks.count }
-    return snapshot.packedPartial.reduce(bytes) { $0 + $1.entries.count } <= maximumMetadataBytes
+    guard snapshot.hasRoomForRecords else { return false }
+    let bytes = snapshot.bitmaps.reduce(0) { $0 + $1.chunks.count } + 3 * snapshot.viewRanges.count
+    return (snapshot.packedPartial + snapshot.viewPartial).reduce(bytes) { $0 + $1.entries.count }
+      <= maximumMetadataBytes
   }
 
   /// Saves the state in the metadata store alone. Where it is too large, what is written one by one remains.
@@ -282,13 +283,17 @@ extension CursorRecord {
 
 extension CursorSnapshot {
   /// Whether only a cursor ledger can hold it.
-  fileprivate var hasLargeAttachment: Bool { attachment.count > MetadataKey.maximumValueLength - (96 << 10) }
+  fileprivate var hasLargeAttachment: Bool { attachment.count > Self.maximumAttachment }
+  fileprivate var hasRoomForRecords: Bool { attachment.count + records.byteCount <= Self.maximumAttachment }
+  private static let maximumAttachment: Int = MetadataKey.maximumValueLength - (96 << 10)
 
   /// Without what is written of all entries at once.
   fileprivate var short: CursorSnapshot {
     var short = self
     short.bitmaps = []
     short.packedPartial = []
+    (short.viewRanges, short.viewPartial) = ([], [])
+    if !hasRoomForRecords { short.clearRecords() }
     // No reader accepts this, so a lost ledger is noticed.
     if hasLargeAttachment { short.attachment = .init([0]) }
     return short

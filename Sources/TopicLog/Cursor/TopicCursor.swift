@@ -17,6 +17,8 @@ public final class TopicCursor: @unchecked Sendable {
   public var readPosition = Position.earliest
   /// Whether somebody reads through it. The tail cache does not wait for a cursor that is not active.
   public var isActive = true
+  /// Whether the log's ``RecordIndex`` is saved with this cursor. The log must be replayed from here after it is opened.
+  package var savesRecordIndex: Bool = false
   private var isSaveScheduled = false
   private var isStopped = false
 
@@ -69,6 +71,26 @@ public final class TopicCursor: @unchecked Sendable {
     log.eventLoop.assertInEventLoop()
     guard let first = log.chain.first(after: state.markDelete) else { return 0 }
     return log.chain.size(from: first)
+  }
+
+  package var messageBacklog: MessageBacklog {
+    log.eventLoop.assertInEventLoop()
+    return state.messageBacklog(in: log.chain)
+  }
+
+  /// Where ``messageBacklog`` starts; nil if it is empty.
+  package var firstMessage: Position? {
+    log.eventLoop.assertInEventLoop()
+    return state.firstMessage(in: log.chain)
+  }
+
+  /// Saved with the other acknowledgements, and forgotten by a reset.
+  package var inView: ViewAcknowledgements { state.inView }
+
+  package func editInView(_ edit: (inout ViewAcknowledgements) -> Void) {
+    log.eventLoop.assertInEventLoop()
+    state.editInView(edit)
+    saveSoon()
   }
 
   /// How many ranges of entries are acknowledged beyond the mark-delete position.
@@ -308,7 +330,7 @@ public final class TopicCursor: @unchecked Sendable {
   }
 
   private func snapshot() -> CursorSnapshot {
-    let (snapshot, leftOut) = state.save(
+    var (snapshot, leftOut) = state.save(
       maxRanges: log.configuration.maxUnackedRangesToPersist,
       maxPartial: log.configuration.maxBatchDeletedIndexToPersist)
     if leftOut > 0, unsavedEntries == 0 {
@@ -318,6 +340,7 @@ public final class TopicCursor: @unchecked Sendable {
         metadata: ["topic": "\(log.name)", "cursor": "\(name)", "ranges": "\(state.acknowledged.rangeCount)"])
     }
     unsavedEntries = leftOut
+    if savesRecordIndex, !log.chain.records.isEmpty { snapshot.records = log.chain.records.saved() }
     return snapshot
   }
 
@@ -384,7 +407,7 @@ public final class TopicCursor: @unchecked Sendable {
     } else {
       // The next save, at the latest that of a graceful close, tries to write all of it.
       unsavedEntries = snapshot.acknowledged.reduce(acknowledged) { $0 - ($1.last - $1.first + 1) }
-      unsavedEntries += Int64(partial - snapshot.partial.count)
+      unsavedEntries += Int64(partial - snapshot.partial.count + snapshot.viewRanges.count / 4)
     }
     noteSaved(mark)
   }

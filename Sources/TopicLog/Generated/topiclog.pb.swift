@@ -289,6 +289,14 @@ struct CursorSnapshot: Message {
   var relayPin: PositionRecord { get { _relayPin?.value ?? PositionRecord() } set { _relayPin = Boxed(newValue) } }
   var hasRelayPin: Bool { _relayPin != nil }
   mutating func clearRelayPin() { _relayPin = nil }
+  /// Only in the cursor from which the log is replayed. It covers at least the entries up to mark_delete.
+  var records: SavedRecordIndex { get { _records?.value ?? SavedRecordIndex() } set { _records = Boxed(newValue) } }
+  var hasRecords: Bool { _records != nil }
+  mutating func clearRecords() { _records = nil }
+  /// See ViewAcknowledgements. Each range is its first position and the one after its last. A position is its ledger id minus
+  /// that of the previous position (-1 at first), and its entry id; within the same ledger, minus the previous one.
+  var viewRanges: [Int64] = []
+  var viewPartial: [CursorSnapshot.PackedPartial] = []
   var unknownFields = UnknownFields()
   init() {}
   private var _markDelete: Boxed<PositionRecord>?
@@ -297,6 +305,7 @@ struct CursorSnapshot: Message {
   private var _replicationPin: Boxed<PositionRecord>?
   private var _relay: Data?
   private var _relayPin: Boxed<PositionRecord>?
+  private var _records: Boxed<SavedRecordIndex>?
 
   mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -323,6 +332,12 @@ struct CursorSnapshot: Message {
       case 74: try reader.message(&_replicationPin)
       case 82: _relay = try reader.bytes()
       case 90: try reader.message(&_relayPin)
+      case 98: try reader.message(&_records)
+      case 104: self.viewRanges.append(try reader.int64())
+      case 106:
+        var list = try reader.nested()
+        while !list.isAtEnd { self.viewRanges.append(try list.int64()) }
+      case 114: try reader.message(&self.viewPartial)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -331,6 +346,13 @@ struct CursorSnapshot: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    for value in self.viewPartial.reversed() { writer.message(114, value) }
+    if !self.viewRanges.isEmpty {
+      let end = writer.count
+      for value in self.viewRanges.reversed() { writer.int64(value) }
+      writer.delimit(106, end)
+    }
+    writer.message(98, _records)
     writer.message(90, _relayPin)
     writer.bytes(82, _relay)
     writer.message(74, _replicationPin)
@@ -462,6 +484,67 @@ struct CursorSnapshot: Message {
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
       if !self.entries.isEmpty { writer.bytes(18, self.entries) }
+      if self.ledgerID != 0 { writer.int64(8, self.ledgerID) }
+    }
+  }
+}
+
+/// See RecordIndex.
+struct SavedRecordIndex: Message {
+  var ledgers: [SavedRecordIndex.Ledger] = []
+  var unknownFields = UnknownFields()
+  init() {}
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&self.ledgers)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.ledgers.reversed() { writer.message(10, value) }
+  }
+
+  struct Ledger: Message {
+    var ledgerID: Int64 = 0
+    /// Of all transaction records in the ledger.
+    var count: Int64 = 0
+    var size: Int64 = 0
+    /// The records before this entry have no bit.
+    var exactFrom: Int64 = 0
+    /// As in CursorSnapshot.Bitmap.
+    var firstChunk: Int64 = 0
+    var chunks: Data = Data()
+    var unknownFields = UnknownFields()
+    init() {}
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 8: self.ledgerID = try reader.int64()
+        case 16: self.count = try reader.int64()
+        case 24: self.size = try reader.int64()
+        case 32: self.exactFrom = try reader.int64()
+        case 40: self.firstChunk = try reader.int64()
+        case 50: self.chunks = try reader.bytes()
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if !self.chunks.isEmpty { writer.bytes(50, self.chunks) }
+      if self.firstChunk != 0 { writer.int64(40, self.firstChunk) }
+      if self.exactFrom != 0 { writer.int64(32, self.exactFrom) }
+      if self.size != 0 { writer.int64(24, self.size) }
+      if self.count != 0 { writer.int64(16, self.count) }
       if self.ledgerID != 0 { writer.int64(8, self.ledgerID) }
     }
   }

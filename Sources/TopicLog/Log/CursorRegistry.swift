@@ -161,11 +161,14 @@ final class CursorRegistry: @unchecked Sendable {
     if saved.hasCursorLedgerID, let newest = try await newestSnapshot(saved.cursorLedgerID, cursor: name) {
       snapshot = newest
     }
-    return makeDurableCursor(
+    if snapshot.hasRecords { log.chain.records = RecordIndex(snapshot.records, in: log.chain) }
+    let cursor: TopicCursor = makeDurableCursor(
       name, state: CursorState(snapshot, in: log.chain),
       record: (
         record.version, saved.hasCursorLedgerID ? saved.cursorLedgerID : nil, saved.createdAtMs, saved.writtenAtMs
       ))
+    cursor.savesRecordIndex = snapshot.hasRecords
+    return cursor
   }
 
   /// The last snapshot in a cursor ledger. Nil if the ledger is lost: then the older state in the metadata store holds,

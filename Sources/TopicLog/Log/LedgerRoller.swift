@@ -215,6 +215,7 @@ final class LedgerRoller: @unchecked Sendable {
       inFlightBytes -= Int64(run.byteCount)
       let (position, length) = log.chain.confirm(size: run.byteCount, count: count)
       entriesAdded += Int64(count)
+      if log.visibility != nil { log.noteRecords(in: run, at: position) }
       scheduleNotification()
       log.reader.cacheTail(run, at: position, length: length, now: batchTime)
       let action = pipeline.confirmed(count: count)

@@ -11,6 +11,7 @@ public struct StoredLog: Sendable {
     public var backlogEntries: Int64
     /// Bytes from the first entry that is not acknowledged to the end.
     public var backlogSize: Int64
+    package var messageBacklog: MessageBacklog
     /// Ranges of entries acknowledged beyond the first one that is not.
     public var acknowledgedRanges: Int
     /// The first entry that is not acknowledged, or nil.
@@ -28,6 +29,7 @@ public struct StoredLog: Sendable {
       markDelete = state.markDelete
       hasRelayBacklog = state.relay.flatMap { chain.first(after: $0.pin) } != nil
       backlogEntries = state.backlog(in: chain)
+      messageBacklog = state.messageBacklog(in: chain)
       acknowledgedRanges = state.acknowledged.rangeCount
       next = chain.first(after: state.markDelete)
       properties = state.properties
@@ -119,18 +121,21 @@ extension StoredLog {
     let keys = TopicKeys(name: name)
     let record = try TopicRecord(present, of: name)
     let segments: [LedgerChain.Segment] = try record.segments(of: name).filter { $0.entries > 0 }
-    let chain = LedgerChain(
+    var chain = LedgerChain(
       segments: segments, trimmedThrough: record.hasTrimmedThrough ? record.trimmedThrough.position : .earliest)
     var needsOpening =
       record.deleting || !record.condemnedLedgers.isEmpty || !record.condemnedCopies.isEmpty
       || record.ledgers.contains { $0.closedAtMs == 0 }
     var cursors: NameMap<Cursor> = [:]
+    var states: [(name: String, state: CursorState)] = []
     for saved in records {
       guard let name = keys.cursorName(saved.key) else { continue }
       let cursor = try CursorRecord(serializedBytes: saved.value)
       if cursor.hasCursorLedgerID { needsOpening = true }
-      cursors[name] = Cursor(CursorState(cursor.snapshot, in: chain), in: chain)
+      if cursor.snapshot.hasRecords { chain.records = RecordIndex(cursor.snapshot.records, in: chain) }
+      states.append((name, CursorState(cursor.snapshot, in: chain)))
     }
+    for (name, state) in states { cursors[name] = Cursor(state, in: chain) }
     self.init(chain: chain, cursors: cursors, needsOpening: needsOpening, hasTransactions: record.hasTransactions)
   }
 }

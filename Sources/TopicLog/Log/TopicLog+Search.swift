@@ -6,12 +6,25 @@ extension TopicLog {
   /// `predicate` must be true for a prefix of those entries. It is called on the loop.
   package func lastEntry(after start: Position, where predicate: @Sendable (LogEntry) -> Bool) async throws -> LogEntry?
   {
+    try await lastEntry(after: start, through: .latest, where: predicate)
+  }
+
+  package func lastEntry(in range: ClosedRange<Position>, where predicate: @Sendable (LogEntry) -> Bool) async throws
+    -> LogEntry?
+  {
+    let start: Position = Position(ledgerID: range.lowerBound.ledgerID, entryID: range.lowerBound.entryID - 1)
+    return try await lastEntry(after: start, through: range.upperBound, where: predicate)
+  }
+
+  private func lastEntry(after start: Position, through end: Position, where predicate: @Sendable (LogEntry) -> Bool)
+    async throws -> LogEntry?
+  {
     try await eventLoop.run {
       try requireOpen()
       // Indexes into a copy stay valid while the log is trimmed.
       let searched: LedgerChain = chain
       var low: Int64 = searched.totalEntries - searched.entryCount(after: start)
-      var high: Int64 = searched.totalEntries
+      var high: Int64 = searched.totalEntries - searched.entryCount(after: end)
       var found: LogEntry?
       while low < high {
         let middle: Int64 = low + (high - low) / 2

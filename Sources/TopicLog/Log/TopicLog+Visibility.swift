@@ -96,7 +96,7 @@ extension LogEntry {
   /// Whether a broker wrote the entry, or has removed its message.
   package var isMarker: Bool { payload.withUnsafeReadableBytes { Self.isMarker($0) } }
 
-  fileprivate static func isMarker(_ entry: UnsafeRawBufferPointer) -> Bool {
+  static func isMarker(_ entry: UnsafeRawBufferPointer) -> Bool {
     // An entry that does not parse counts as a message, as it does in dispatch.
     (try? EntryLayout(entry).facts(of: entry))?.markerType != nil
   }

@@ -106,6 +106,9 @@ struct AcknowledgedEntries: Sendable {
     return nil
   }
 
+  /// How many entries of the set are records.
+  func count(in records: RecordIndex) -> Int64 { ledgers.reduce(0) { $0 + (records[$1.ledgerID]?.count(in: $1) ?? 0) } }
+
   // MARK: Saving
 
   /// Everything in few bytes, without what would make more than so many ranges or bytes; and how many entries that has.

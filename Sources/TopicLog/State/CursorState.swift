@@ -9,6 +9,7 @@ struct CursorState: Sendable {
   private(set) var markDelete: Position
   @Boxed private(set) var acknowledged: AcknowledgedEntries
   @Boxed private(set) var partial: PartialBatches
+  @Boxed private(set) var inView: ViewAcknowledgements
   /// Properties saved with the position.
   private(set) var properties: [String: Int64]
   /// An opaque snapshot saved with the position.
@@ -21,13 +22,13 @@ struct CursorState: Sendable {
   private(set) var acknowledgedCounter: Int64 = 0
 
   /// Cursors that were only acknowledged in order share these.
-  private static let noHoles = (Boxed(AcknowledgedEntries()), Boxed(PartialBatches()))
+  private static let noHoles = (Boxed(AcknowledgedEntries()), Boxed(PartialBatches()), Boxed(ViewAcknowledgements()))
 
   /// A state where everything up to `markDelete` is acknowledged.
   init(markDelete: Position, properties: [String: Int64] = [:]) {
     self.markDelete = markDelete
     self.properties = properties
-    (_acknowledged, _partial) = Self.noHoles
+    (_acknowledged, _partial, _inView) = Self.noHoles
   }
 
   /// A state that starts as asked.
@@ -142,6 +143,7 @@ struct CursorState: Sendable {
   mutating func reset(to next: Position, in chain: LedgerChain) {
     acknowledged.removeAll()
     partial.removeAll()
+    _inView = Self.noHoles.2
     markDelete = Self.markDelete(toDeliver: next, in: chain)
     generation += 1
   }
@@ -166,6 +168,11 @@ struct CursorState: Sendable {
 
   mutating func editProperties(_ edit: (inout [String: Int64]) -> Void) {
     edit(&properties)
+    generation += 1
+  }
+
+  mutating func editInView(_ edit: (inout ViewAcknowledgements) -> Void) {
+    edit(&inView)
     generation += 1
   }
 
@@ -228,7 +235,9 @@ extension CursorState {
     if let replication {
       (snapshot.replication, snapshot.replicationPin) = (.init(replication.record), PositionRecord(replication.pin))
     }
-    return (snapshot, acknowledged.count - saved + Int64(partial.count - savedPartial))
+    let unsavedInView: Int =
+      inView.isEmpty ? 0 : inView.save(to: &snapshot, maxRanges: maxRanges, maxPartial: maxPartial)
+    return (snapshot, acknowledged.count - saved + Int64(partial.count - savedPartial + unsavedInView))
   }
 
   /// The state that a snapshot holds, as far as its entries still exist.
@@ -240,6 +249,7 @@ extension CursorState {
     if snapshot.hasReplication {
       replication = CursorReplication(record: Array(snapshot.replication), pin: snapshot.replicationPin.position)
     }
+    if !snapshot.viewRanges.isEmpty || !snapshot.viewPartial.isEmpty { inView = ViewAcknowledgements(snapshot) }
     for bitmap in snapshot.bitmaps {
       acknowledged.insert(bitmap, entries: chain.segment(bitmap.ledgerID)?.entries ?? 0)
     }

@@ -24,7 +24,7 @@ struct LedgerBits: Sendable {
   }
 
   /// The end of the bits that can be set.
-  private var endEntry: Int64 { (base + Int64(chunks.count)) * Self.chunkBits }
+  var endEntry: Int64 { (base + Int64(chunks.count)) * Self.chunkBits }
 
   /// The 64 bits from `word * 64` on.
   private func word(_ word: Int64) -> UInt64 {
@@ -151,7 +151,45 @@ struct LedgerBits: Sendable {
     return starts
   }
 
+  /// The entry after the last set bit; 0 if there is none.
+  var endOfSet: Int64 {
+    let last: Int64? = (base * Int64(Self.chunkWords)..<endEntry / 64).last { word($0) != 0 }
+    return last.map { $0 * 64 + 64 - Int64(word($0).leadingZeroBitCount) } ?? 0
+  }
+
+  /// How many bits are set from `entry` on.
+  func count(from entry: Int64) -> Int64 {
+    guard entry > base * Self.chunkBits else { return count }
+    guard entry < endEntry else { return 0 }
+    let nextChunk: Int64 = entry / Self.chunkBits + 1
+    var sum: Int = (word(entry / 64) >> UInt64(entry % 64)).nonzeroBitCount
+    for index in entry / 64 + 1..<nextChunk * Int64(Self.chunkWords) { sum += word(index).nonzeroBitCount }
+    return Int64(chunks.dropFirst(Int(nextChunk - base)).reduce(sum) { $0 + ($1?.count ?? 0) })
+  }
+
+  func count(alsoIn other: LedgerBits) -> Int64 {
+    var sum: Int = 0
+    for number in stride(from: max(base, other.base), to: min(endEntry, other.endEntry) / Self.chunkBits, by: 1) {
+      guard let own = chunks[Int(number - base)], let theirs = other.chunks[Int(number - other.base)] else { continue }
+      for index in 0..<Self.chunkWords { sum += (own.word(index) & theirs.word(index)).nonzeroBitCount }
+    }
+    return Int64(sum)
+  }
+
   // MARK: Saving
+
+  /// The last chunks, as many as make about `maxBytes`.
+  func encodeLast(maxBytes: Int) -> (firstChunk: Int64, bytes: [UInt8]) {
+    var (parts, size): ([[UInt8]], Int) = ([], 0)
+    for chunk in chunks.reversed() {
+      guard size < maxBytes else { break }
+      var writer: ChunkWriter = ChunkWriter()
+      writer.append(chunk)
+      parts.append(writer.finish())
+      size += writer.count
+    }
+    return (base + Int64(chunks.count - parts.count), parts.reversed().flatMap { $0 })
+  }
 
   /// The bits in few bytes, up to a chunk with which they would make more than so many ranges or bytes.
   func encode(maxRanges: Int, maxBytes: Int) -> (bytes: [UInt8], entries: Int64, ranges: Int) {

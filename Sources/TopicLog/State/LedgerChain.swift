@@ -63,6 +63,7 @@ struct LedgerChain: Sendable {
   private(set) var segments: [Segment] = []
   /// The last entry of the last ledger that was trimmed; `earliest` if none was.
   private(set) var trimmedThrough: Position
+  var records: RecordIndex = RecordIndex()
 
   init(segments: [Segment] = [], trimmedThrough: Position = .earliest) {
     self.trimmedThrough = trimmedThrough
@@ -120,6 +121,7 @@ struct LedgerChain: Sendable {
       guard let first = segments.first, first.ledgerID == id else { return }
       if first.entries > 0 { trimmedThrough = first.lastPosition }
       segments.removeFirst()
+      records.remove(through: id)
     }
   }
 

@@ -15,7 +15,7 @@ extension StalledConsumer {
       for consumer in subscription.consumers where !consumer.hasAcknowledged {
         guard let epoch = consumer.options.idEpoch, let sinceMs = consumer.firstSentMs else { continue }
         let waitedMs: Int64 = WallClock.nowMs() - sinceMs
-        guard waitedMs >= leastMs, subscription.cursor.backlogEntries > 0, mayHaveFallen(to: epoch, in: topic) else {
+        guard waitedMs >= leastMs, subscription.cursor.firstMessage != nil, mayHaveFallen(to: epoch, in: topic) else {
           continue
         }
         all.append(

@@ -147,9 +147,10 @@ struct TopicCompactor: Sendable {
     var subscription: SubscriptionStats = SubscriptionStats()
     subscription.type = SubscriptionType.exclusive.rawValue
     subscription.isDurable = true
-    subscription.msgBacklog = cursor.backlogEntries
-    subscription.msgBacklogNoDelayed = cursor.backlogEntries
-    subscription.backlogSize = options.subscriptionBacklogSize ? cursor.backlogSize : -1
+    let backlog: MessageBacklog = cursor.messageBacklog
+    subscription.msgBacklog = backlog.entries
+    subscription.msgBacklogNoDelayed = backlog.entries
+    subscription.backlogSize = options.subscriptionBacklogSize ? backlog.bytes : -1
     subscription.lastMarkDeleteAdvancedTimestamp = stats.compaction.lastCompactionSucceedTimestamp
     stats.subscriptions[CompactionCursor.name] = subscription
   }

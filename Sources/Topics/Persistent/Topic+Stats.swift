@@ -76,10 +76,7 @@ extension Topic {
   private func addOldest(to stats: inout TopicStats) async {
     let waiting =
       (try? await onLoop { topic in
-        topic.subscriptions.byName.mapValues { subscription -> Position? in
-          let next = topic.log.position(after: subscription.markDelete)
-          return next <= topic.log.lastConfirmed ? next : nil
-        }
+        topic.subscriptions.byName.mapValues { $0.cursor.firstMessage }
       }) ?? [:]
     let nowMs = WallClock.nowMs()
     stats.oldestBacklogMessageAgeSeconds = -1

@@ -221,6 +221,7 @@ package struct TopicLoader: Sendable {
     let (attachment, markDelete) = try await log.eventLoop.submit {
       // The log does not know yet where the undecided messages start.
       if cursor.attachment.map(TopicProgress.hasTransactionWork) == true { log.trimFloor = .earliest }
+      cursor.savesRecordIndex = true
       return (cursor.attachment, cursor.markDelete)
     }.get()
     var progress = TopicProgress(maximumProducers: limit)
@@ -241,6 +242,7 @@ package struct TopicLoader: Sendable {
       let batch = try await log.eventLoop.flatSubmit {
         let promise = log.eventLoop.makePromise(of: LogEntries.self)
         log.read(from: log.position(after: from), maxEntries: Self.replayBatch, maxBytes: 8 * 1024 * 1024) {
+          if case .success(let entries) = $0 { log.noteRecords(in: entries) }
           promise.completeWith($0.mapError { $0 as any Error })
         }
         return promise.futureResult

@@ -39,6 +39,7 @@ struct AdoptionReader: Sendable {
     try await withCheckedThrowingContinuation { continuation in
       log.eventLoop.execute {
         log.read(from: log.position(after: position), maxEntries: 1000, maxBytes: 8 << 20) {
+          if case .success(let entries) = $0 { log.noteRecords(in: entries) }
           continuation.resume(with: $0.mapError { $0 as any Error })
         }
       }

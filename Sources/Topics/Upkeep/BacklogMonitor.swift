@@ -27,17 +27,8 @@ struct BacklogMonitor: Sendable {
   /// The policy that applies to a new producer; nil if no quota is exceeded.
   var blockingPolicy: BacklogQuota.Policy? { state.exceeded.values.first }
 
-  /// Bytes that the slowest cursor still needs, replicators included.
-  var size: Int64 {
-    slowestCursor.map { topic.log.sizeInBytes(from: topic.log.position(after: $0.markDelete)) } ?? 0
-  }
-
-  private var slowestCursor: TopicCursor? {
-    topic.log.cursors.values.filter {
-      $0.isDurable && $0.name != Topic.progressCursorName && $0.name != CompactionCursor.name
-    }
-    .min { $0.markDelete < $1.markDelete }
-  }
+  /// The bytes of the messages that the slowest cursor still needs, replicators included.
+  var size: Int64 { backlogStart.map { topic.log.messageSize(from: $0.position) } ?? 0 }
 
   /// What a producer that comes now is refused for. Looked at anew: the backlog may have gone a moment ago.
   func exceededQuota(nowMs: Int64) -> BacklogQuota.Policy? {
@@ -85,24 +76,16 @@ struct BacklogMonitor: Sendable {
       do {
         try await evict(keeping: limit)
       } catch {
-        topic.logger.debug("failed to evict backlog", metadata: ["reason": "\(error)"])
+        await topic.maintenance.reportFailure(to: "evict backlog", error)
       }
     }
   }
 
-  /// Moves subscriptions forward until the rest fits, by half of what they have at a time, and no further than the
-  /// first undecided message.
   func evict(keeping limit: Int64) async throws {
-    while true {
-      let slow = try await topic.onLoop { topic in
-        topic.subscriptions.durable.filter {
-          let next: Position = topic.log.position(after: $0.markDelete)
-          return $0.backlogEntries > 0 && next <= topic.log.lastVisible && topic.log.sizeInBytes(from: next) >= limit
-        }.map { ($0, Int(clamping: $0.backlogEntries / 2 + 1)) }
-      }
-      guard !slow.isEmpty else { return }
-      for (subscription, count) in slow { try await subscription.evict(count) }
+    let subscriptions: [Subscription] = try await topic.onLoop { topic in
+      topic.subscriptions.durable.filter { $0.cursor.firstMessage.map(topic.log.messageSize(from:)) ?? -1 >= limit }
     }
+    try await BacklogEviction(log: topic.log, limit: limit, logger: topic.logger).run(on: subscriptions)
   }
 
   // MARK: Age
@@ -118,22 +101,23 @@ struct BacklogMonitor: Sendable {
 
   private func judgeAge(of entry: LogEntry, _ quota: BacklogQuota, nowMs: Int64) {
     // It may have been acknowledged meanwhile.
-    guard topic.state == .open, let slowest = slowestCursor?.markDelete, slowest < entry.position else { return }
+    guard topic.state == .open, let oldest = backlogStart?.position, oldest <= entry.position else { return }
     let storedMs = EntryTime.storedMs(entry.payload)
     let ageMs = max(0, nowMs - storedMs)
     state.age = BacklogAge(position: entry.position, storedMs: storedMs, readAtMs: nowMs)
     let limitMs = Int64(min(quota.limitTime, Int(Int32.max))) * 1000
     enforce(quota, BacklogQuota.messageAge, isOver: ageMs >= limitMs) {
-      topic.maintenance.expire(before: nowMs - limitMs)
+      topic.maintenance.expire(before: nowMs - limitMs, isEviction: true)
     }
   }
 
-  /// The oldest entry that a cursor still needs.
+  /// The oldest message that a cursor still needs.
   private var backlogStart: (position: Position, cursor: String)? {
-    guard let cursor = slowestCursor, case let next = topic.log.position(after: cursor.markDelete),
-      next <= topic.log.lastConfirmed
-    else { return nil }
-    return (next, cursor.name)
+    topic.log.cursors.values.filter {
+      $0.isDurable && $0.name != Topic.progressCursorName && $0.name != CompactionCursor.name
+    }
+    .compactMap { cursor in cursor.firstMessage.map { (position: $0, cursor: cursor.name) } }
+    .min { $0.position < $1.position }
   }
 
   var oldest: (ageSeconds: Int64, cursor: String)? {

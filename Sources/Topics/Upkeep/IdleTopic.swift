@@ -82,7 +82,7 @@ package struct IdleTopic: Sendable {
       return .loading
     }
     if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage], quota.evicts, quota.limitSize >= 0,
-      subscriptions.contains(where: { $0.cursor.backlogEntries > 0 && $0.cursor.backlogSize >= quota.limitSize })
+      subscriptions.contains(where: { $0.cursor.messageBacklog.bytes >= max(1, quota.limitSize) })
     {
       return .loading
     }
@@ -114,10 +114,10 @@ package struct IdleTopic: Sendable {
       && log.isTrimmable(TopicLoader.logConfiguration(policies), ignoring: Topic.progressCursorName, nowMs: nowMs)
   }
 
-  /// The bytes from the slowest cursor to the end.
+  /// The bytes of the messages from the slowest cursor to the end.
   package var backlogSize: Int64 {
     log.cursors.filter { $0.key != Topic.progressCursorName && $0.key != CompactionCursor.name }
-      .map(\.value.backlogSize).max() ?? 0
+      .map(\.value.messageBacklog.bytes).max() ?? 0
   }
 }
 

@@ -195,22 +195,24 @@ package struct TopicMaintenance: Sendable {
   }
 
   /// Expiry is for durable subscriptions: a reader reads what there is, and what another region has not received does not expire (ARCHITECTURE.md, R8).
-  func expire(before cutoffMs: Int64) {
+  func expire(before cutoffMs: Int64, isEviction: Bool = false) {
     let all = topic.subscriptions.durable
-    run(.expiry) { await expireMessages(of: all, before: cutoffMs) }
+    run(.expiry) { await expireMessages(of: all, before: cutoffMs, isEviction: isEviction) }
   }
 
   /// Logs failures. All subscriptions search the same ledger, so after one has failed, the rest expire only whole ledgers.
-  private func expireMessages(of all: [Subscription], before cutoffMs: Int64) async {
+  private func expireMessages(of all: [Subscription], before cutoffMs: Int64, isEviction: Bool) async {
     var isReadable: Bool = true
     for subscription in all {
+      var entries: Int64 = 0
+      defer {
+        if isEviction, entries > 0 { topic.logger.evicted(entries, of: subscription, quota: BacklogQuota.messageAge) }
+      }
       do {
-        if isReadable {
-          _ = try await withTimeout(.seconds(Self.readSeconds), on: topic.eventLoop) {
-            try await subscription.expireMessages(storedBeforeMs: cutoffMs)
-          }
-        } else {
-          try await subscription.expireLedgers(closedBeforeMs: cutoffMs)
+        entries = try await subscription.expireLedgers(closedBeforeMs: cutoffMs)
+        guard isReadable else { continue }
+        entries += try await withTimeout(.seconds(Self.readSeconds), on: topic.eventLoop) {
+          try await subscription.expireMessages(storedBeforeMs: cutoffMs)
         }
       } catch SubscriptionError.fenced, SubscriptionError.closed {
         // It is being reset, or is gone.
@@ -222,7 +224,7 @@ package struct TopicMaintenance: Sendable {
   }
 
   /// A failure is expected if the topic was closed meanwhile.
-  private func reportFailure(to action: String, _ error: any Error) async {
+  func reportFailure(to action: String, _ error: any Error) async {
     let isOpen: Bool = await topic.perform { $0.state == .open }
     topic.logger.log(level: isOpen ? .warning : .debug, "failed to \(action)", metadata: ["reason": "\(error)"])
   }
@@ -342,7 +344,10 @@ package struct TopicMaintenance: Sendable {
       }
     }
     let (policies, subscriptions) = await topic.perform { ($0.policies, $0.subscriptions.durable) }
-    if let limitMs = policies.oldestBacklogMs { await expireMessages(of: subscriptions, before: nowMs - limitMs) }
+    if let limitMs = policies.oldestBacklogMs {
+      let isEviction: Bool = limitMs / 1000 != policies.messageTTLSeconds
+      await expireMessages(of: subscriptions, before: nowMs - limitMs, isEviction: isEviction)
+    }
     if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage], quota.evicts, quota.limitSize >= 0 {
       await step("evict backlog") { try await topic.backlog.evict(keeping: quota.limitSize) }
     }

@@ -148,7 +148,8 @@ import Testing
         try await harness.append(0..<1)
       }
       let moves: [(Subscription) async throws -> Void] = [
-        { try await $0.skipAll() }, { try await $0.skip(100) }, { try await $0.evict(100) },
+        { try await $0.skipAll() }, { try await $0.skip(100) },
+        { subscription in _ = try await harness.on { subscription.evict(through: .latest) } },
         { try await $0.expireMessages(storedBeforeMs: .max) }, { try await $0.expireLedgers(closedBeforeMs: .max) },
         { try await $0.expireMessages(through: .latest, isExcluded: false) },
       ]

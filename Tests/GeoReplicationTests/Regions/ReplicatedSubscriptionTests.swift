@@ -83,7 +83,9 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
       try await us.producer.send(4)
       await eu.wait(entries: 4)
       try await us.subscription.expireMessages(through: us.position("us-0"), isExcluded: false)
-      try await us.subscription.evict(1)
+      let subscription = try await us.subscription
+      let second = try await us.position("us-1")
+      #expect(await subscription.eventLoop.perform { subscription.evict(through: second) } == 1)
       try await us.subscription.skip(1)
       try await us.flush()
       #expect(try await eu.backlog() == ["us-0", "us-1", "us-3"])

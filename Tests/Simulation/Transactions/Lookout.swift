@@ -1,6 +1,7 @@
 import Broker
 import Catalog
 import EventLoops
+import PulsarWire
 import Subscriptions
 import TopicLog
 import Topics
@@ -123,10 +124,23 @@ final class Lookout: @unchecked Sendable {
       guard case .success(let entries) = result else { return }
       for entry in entries {
         load.last = entry.position
+        checkCount(of: entry, in: topic, of: region)
         guard !entry.isMarker else { continue }
         for posting in books.postings(in: entry.payload) { books.shown(posting, at: entry.position, in: region) }
       }
     }
+  }
+
+  /// Backlogs must leave out exactly the records, after every kind of load.
+  private func checkCount(of entry: LogEntry, in topic: Topic, of region: RegionLife) {
+    // A hidden message was replaced with a marker of type 0.
+    let type: Int32? = try? MessageMetadataView(EntryHeader.parse(entry.payload).metadata).markerType
+    let before: Position = topic.log.position(before: entry.position) ?? .earliest
+    let count: Int64 = topic.log.messageCount(after: before, through: entry.position)
+    guard count != (type == nil || type == 0 ? 1 : 0) else { return }
+    books.witness.report(
+      "R18, records",
+      "\(entry.position) of \(topic.name.localName) counts as \(count) in the backlogs of \(region.name)")
   }
 
   private func checkExpiry(of log: TopicLog, in region: RegionLife) {
