@@ -312,3 +312,33 @@ def test_latest_inclusive_is_the_newest_surviving_message(region, client, topic)
     assert (latest(True), latest(False)) == ([("b", "1")], [])
     trim(region.admin, topic)
     assert (latest(True), latest(False)) == ([("b", "1")], [])
+
+
+@pytest.mark.parametrize("batch, in_log", [(1, 0), (4, 0), (1, 3)])
+def test_individual_acknowledgements_in_the_view_last(region, client, topic, batch, in_log):
+    def visit(keeping):
+        """The values before a new last message."""
+        publish(client, topic, [("end", "end")])
+        values = []
+        with contextlib.closing(subscribe(client, topic)) as consumer:
+            while "end" not in values:
+                message = consumer.receive(20_000)
+                values.append(message.data().decode())
+                if values[-1] not in keeping:
+                    consumer.acknowledge(message)
+        return "".join(values[:-1])
+
+    pairs = [(f"k{number}", value) for number in range(10) for value in ("old", str(number))]
+    publish(client, topic, pairs, batch)
+    compact(region.admin, topic)
+    trim(region.admin, topic)
+    tail = "abc"[:in_log]
+    publish(client, topic, zip(tail, tail))
+    assert visit(keeping=["2", "7", "b"]) == "0123456789" + tail
+    assert visit(keeping=["2"]) == "27" + tail[1:2]
+    assert visit(keeping=["2"]) == "2"
+    region.admin("PUT", f"{path(topic)}/unload")
+    assert visit(keeping=["2"]) == "2"
+    compact(region.admin, topic)
+    assert visit(keeping=[]) == "2"
+    assert visit(keeping=[]) == ""

@@ -36,6 +36,7 @@ struct EntryFilter {
       if let regions = metadata.replicateTo, !regions.isEmpty, !regions.contains(remote) { return .skip(facts) }
       facts.bytes = entry.payload.readableBytes - header.producerBytesOffset
       facts.messages = metadata.facts.messageCount(inBytes: facts.bytes)
+      facts.isRecord = metadata.markerType != nil
       return .send(facts, header, metadata)
     } catch {
       return .blocked("entry \(entry.position) cannot be read: \(error)")

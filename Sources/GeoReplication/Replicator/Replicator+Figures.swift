@@ -12,11 +12,11 @@ extension Replicator {
   func stats() -> ReplicatorStats {
     eventLoop.assertInEventLoop()
     var stats = ReplicatorStats()
-    let rates = figures.sent.rates(now: .now())
+    let rates = figures.sentMessages.rates(now: .now())
     stats.msgRateOut = rates.messages
     stats.msgThroughputOut = rates.bytes
-    stats.msgOutCount = figures.sent.totalMessages
-    stats.bytesOutCount = figures.sent.totalBytes
+    stats.msgOutCount = figures.sentMessages.totalMessages
+    stats.bytesOutCount = figures.sentMessages.totalBytes
     stats.replicationBacklog =
       cursor.backlogEntries + topic.history.viewBacklog(from: state.acknowledged.successor).entries
     stats.pause = obstructingPause

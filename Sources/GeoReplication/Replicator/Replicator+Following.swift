@@ -210,7 +210,7 @@ extension Replicator {
       _ = state.skip(facts)
       following.lastProgress = .now()
       if let old = before.lag, let new = lag(now: .now()), new.messages < old.messages, new.bytes < old.bytes {
-        figures.sent.record(
+        figures.noteSent(
           messages: Int(clamping: old.messages - new.messages), bytes: Int(clamping: old.bytes - new.bytes), now: .now()
         )
       }

@@ -353,7 +353,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
       guard let oldest = state.oldestInFlight else { return }
       position = oldest
     }
-    let before = (messages: state.storedMessages, bytes: state.storedBytes)
+    let before = (messages: state.storedMessages, bytes: state.storedBytes, records: state.storedRecords)
     let now = NIODeadline.now()
     let dropped = state.dropped
     let sentAt = state.firstInFlight?.sentAt
@@ -369,7 +369,10 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     }
     let bytes = Int(state.storedBytes - before.bytes)
     stream.confirmed(through: position, bytes: bytes, oldestSentAt: sentAt, now: now)
-    figures.sent.record(messages: Int(state.storedMessages - before.messages), bytes: bytes, now: now)
+    figures.noteSent(
+      messages: Int(state.storedMessages - before.messages), bytes: bytes,
+      including: (state.storedRecords.count - before.records.count, state.storedRecords.bytes - before.records.bytes),
+      now: now)
     perform(actions)
     onConfirmation?()
   }

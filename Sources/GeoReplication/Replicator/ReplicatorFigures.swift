@@ -1,3 +1,5 @@
+import Bytes
+import EventLoops
 import Statistics
 import Catalog
 
@@ -9,13 +11,25 @@ struct ReplicatorFigures {
   }
 
   /// What the remote acknowledged.
-  var sent = RateMeter()
+  private(set) var sent = RateMeter()
+  /// The same without the records of transactions; nil until there was one.
+  @Rare private var withoutRecords: RateMeter?
   /// What entered the topic in this region.
   var entered = RateMeter()
   /// The log's counters when they were last looked at.
   var enteredBefore: (messages: UInt64, bytes: UInt64)?
   var limiter = Limiter.none
   var lastFailure = ""
+
+  var sentMessages: RateMeter { withoutRecords ?? sent }
+
+  mutating func noteSent(
+    messages: Int, bytes: Int, including records: (count: Int, bytes: Int) = (0, 0), now: NIODeadline
+  ) {
+    if records.count > 0, withoutRecords == nil { withoutRecords = sent }
+    sent.record(messages: messages, bytes: bytes, now: now)
+    withoutRecords?.record(messages: messages - records.count, bytes: bytes - records.bytes, now: now)
+  }
 }
 
 /// What a replicator looks like at one moment, for those on other threads.

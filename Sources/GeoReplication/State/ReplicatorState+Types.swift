@@ -43,6 +43,8 @@ extension ReplicatorState {
     public var localBytes: UInt64
     /// Whether it is sent with the ID of its transaction.
     var keepsTransaction: Bool = false
+    /// Whether it is a record of a transaction, which counts as one message in the lag.
+    var isRecord: Bool = false
 
     /// The facts of one entry.
     public init(

@@ -50,6 +50,8 @@ public struct ReplicatorState: Sendable {
   public private(set) var storedMessages: UInt64 = 0
   /// Bytes that it acknowledged.
   public private(set) var storedBytes: UInt64 = 0
+  /// The part of both that is records of transactions.
+  private(set) var storedRecords: (count: Int, bytes: Int) = (0, 0)
   /// Attempts that failed since the remote last acknowledged something.
   public var failures: Int { backoff.failures }
   /// Of these, the ones that failed while the link stood: the topic itself cannot go on.
@@ -359,6 +361,7 @@ public struct ReplicatorState: Sendable {
     while let first = inFlight.first, first.facts.position <= watermark {
       bytes += first.facts.bytes
       storedMessages += UInt64(max(0, first.facts.messages))
+      if first.facts.isRecord { storedRecords = (storedRecords.count + 1, storedRecords.bytes + first.facts.bytes) }
       newest = inFlight.removeFirst()
     }
     guard let newest else { return [] }

@@ -356,7 +356,9 @@ struct TopicWriter: Sendable {
         }
         guard hasTransactions else { return }
         if producer.kind.isReplicator, !transactional.isEmpty {
-          topic.writerState.traffic.omit(TransactionalSends.records(in: accepted[indices], transactional))
+          let records: PublishCounters = TransactionalSends.records(in: accepted[indices], transactional)
+          topic.writerState.traffic.omit(records)
+          if case .stream(let key, _) = producer.kind { topic.inbound.omit(records, from: key.region) }
         }
         topic.transactionDesk?.settle(topic)
       case .failure(let error):

@@ -221,6 +221,11 @@ struct InboundStreams: Sendable {
 
   func stored(_ sum: PublishCounters, from region: String) { topic.inboundState.regions[region]?.counters.add(sum) }
 
+  /// Takes back stored entries that are not messages.
+  func omit(_ sum: PublishCounters, from region: String) {
+    stored(PublishCounters(messages: -sum.messages, bytes: -sum.bytes), from: region)
+  }
+
   func stored(_ sum: PublishCounters, fromPulsar cluster: String, atMs nowMs: Int64) {
     topic.inboundState.regions[cluster]?.counters.add(sum)
     topic.inboundState.regions[cluster]?.duplicates.stored(atMs: nowMs)

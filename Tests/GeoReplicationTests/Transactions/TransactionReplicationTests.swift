@@ -129,6 +129,9 @@ private struct OpenTransaction: Sendable {
       try await open.end(commits: true)
       #expect(try await log(of: mesh["eu"]) == ["r", "a-0*", "a-1*", "r"])
       await expectNoLag(from: mesh["us"], to: "eu")
+      guard links.count == 1 else { return }
+      #expect(try await mesh["us"].broker.statistics.topicStats(topic).replication["eu"]?.msgOutCount == 2)
+      #expect(try await mesh["eu"].broker.statistics.topicStats(topic).msgInCounter == 2)
     }
   }
 

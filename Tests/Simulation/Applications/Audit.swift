@@ -64,6 +64,17 @@ final class Audit {
     try shop.bank?.read(compacted: true)
     try admin.compact((0..<shop.partitions).map(witness.topic), in: admin.members)
     try compareTables { story.has(.eventTime) || $0.firstEpoch > 0 }
+    try checkAcknowledgementsInView()
+  }
+
+  private func checkAcknowledgementsInView() throws {
+    let (region, path): (String, String) = (stage.dice.pick(admin.members), AdminClient.path(of: witness.topic(0)))
+    let client: LibraryClient = LibraryClient("selective", .java, regions: [region], mesh, witness)
+    let consumer: SelectiveConsumer = SelectiveConsumer(of: witness.topic(0), client)
+    try consumer.visit()
+    try admin.send("PUT", path + "/unload", in: region)
+    try consumer.visit()
+    client.machine.crash()
   }
 
   /// Sources cannot prove that a region has lost nothing if it died with a backlog, or if they have trimmed its messages.
