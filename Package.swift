@@ -347,8 +347,10 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Bookie", "BookieWire", "Broker", "Catalog", "Checksums", "Compaction", "Compression", "Credentials",
-        "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "Mesh", "ObjectStore",
+        "Election", "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "Mesh",
+        "ObjectStore",
         "Offload", "Protobuf", "Proxy", "PulsarWire", "Region", "Schemas", "Subscriptions", "TopicLog", "Topics",
+        "Transactions",
       ] + ground),
     path: "Tests/Fuzzing", exclude: ["Corpus"], swiftSettings: strict),
   tests("Fuzzing", []),

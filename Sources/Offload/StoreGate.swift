@@ -12,7 +12,7 @@ final class StoreGate: Sendable {
   private let limit: FairLimit
   private let watches: NIOLockedValueBox<[SlotOwner: Watch]> = NIOLockedValueBox([:])
 
-  init(_ limits: FairSlots.Limits) { limit = FairLimit(limits) }
+  init(_ limits: FairSlots.Limits) { limit = FairLimit(limits.withReserve()) }
 
   /// If the owner's store proves unavailable during the wait, this throws that error without running `body`. Otherwise each
   /// waiter would need minutes to time out, and would keep its topic loaded until its turn came.

@@ -10,7 +10,7 @@ package final class StoreJobs: Sendable {
 
   private let timeLimit: TimeAmount
   private let group: any EventLoopGroup
-  private let slots: FairLimit = FairLimit(FairSlots.Limits(total: 16, tenant: 4, namespace: 2, store: 2))
+  private let slots: FairLimit = FairLimit(FairSlots.Limits(total: 16, tenant: 4, namespace: 2, store: 2).withReserve())
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
   /// - Parameter timeLimit: for each job, from when it gets its slot. A job that exceeds it is cancelled, and has failed.

@@ -35,8 +35,17 @@ package struct TransactionList: Codable, Hashable, Sendable {
   package var transactions: [TransactionSummary]
   /// Why the list or its `holdsBack` may be incomplete.
   package var problems: [String]
+  /// The replicated namespaces that transactions have recently used together with another. Absent if there is none.
+  package var crossedNamespaces: [String]?
 
   package init(isEnabled: Bool, transactions: [TransactionSummary] = [], problems: [String] = []) {
     (self.isEnabled, self.transactions, self.problems) = (isEnabled, transactions, problems)
   }
+}
+
+/// The result of aborting a role's transactions.
+package struct RoleAbortResult: Codable, Hashable, Sendable {
+  package var aborted: Int
+
+  package init(aborted: Int) { self.aborted = aborted }
 }

@@ -58,7 +58,7 @@ enum LinkFuzzing {
   }
 
   /// A region passes on what it has accepted, so the next region must accept it and read the same.
-  private static func roundTrip<Value: Equatable>(
+  static func roundTrip<Value: Equatable>(
     _ bytes: [UInt8], _ decode: ([UInt8]) throws -> Value, _ encode: (Value) throws -> [UInt8]
   ) throws {
     let value = try decode(bytes)

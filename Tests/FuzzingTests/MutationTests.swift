@@ -6,7 +6,9 @@ import Testing
 /// Checks the properties of the fuzz targets on mutated seeds, without libFuzzer. A broken property traps.
 @Suite(.oneCore)
 struct MutationTests {
-  @Test(arguments: [FuzzTarget.xml, .avro, .descriptors, .pattern, .link, .offload, .view, .credentials])
+  @Test(arguments: [
+    FuzzTarget.xml, .avro, .descriptors, .pattern, .link, .offload, .view, .credentials, .election, .transaction,
+  ])
   func propertiesHoldForMutatedSeeds(_ target: FuzzTarget) throws {
     let folder = URL(filePath: #filePath + "/../../Fuzzing/Corpus/\(target)").standardized
     let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()

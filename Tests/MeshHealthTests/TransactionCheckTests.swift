@@ -9,7 +9,8 @@ import Testing
   private typealias Part = FailoverFacts.Transaction
 
   private func findings(
-    _ topics: [[Part]?], capable: [String] = ["us", "eu"], lost: [String] = [], quorum: ReplicationQuorum? = nil
+    _ topics: [[Part]?], capable: [String] = ["us", "eu"], lost: [String] = [], quorum: ReplicationQuorum? = nil,
+    crossing: FailoverFacts.Crossing? = nil
   ) -> [Finding]? {
     var survey = FailoverSurvey()
     for name in ["us", "eu"] {
@@ -25,15 +26,22 @@ import Testing
       topic.transactions = parts
       return topic
     }
+    var facts = FailoverFacts(topics: listed, clients: [], problems: [])
+    facts.crossNamespaceTransactions = crossing
     return TransactionCheck(
       namespace: .publicDefault, target: "eu", survey: survey,
-      facts: ["us": FailoverFacts(topics: listed, clients: [], problems: [])], quorum: quorum
+      facts: ["us": facts], quorum: quorum
     ).findings
   }
 
   @Test func aNamespaceWithoutTransactionsGetsNoCheck() {
     #expect(findings([nil], capable: ["us"]) == nil)
     #expect(findings([[]]) == [])
+  }
+
+  @Test func severalNamespacesAreAWarningEvenIfNoTopicIsLoaded() {
+    #expect(findings([nil], crossing: .seen)?.map(\.severity) == [.warning])
+    #expect(findings([[]], crossing: .unchecked)?.map(\.code) == [.unchecked])
   }
 
   @Test func aTargetWithoutTransactionsIsAProblem() {

@@ -36,15 +36,20 @@ struct StoreIsolationTests {
     }
   }
 
-  @Test("take only their tenant's share, however many there are", arguments: Work.allCases)
-  func manyStores(work: Work) async throws {
+  @Test("take only their tenant's share, however many there are", arguments: Work.allCases, [1, 4, 10])
+  func manyStores(work: Work, tenants: Int) async throws {
     let archive: ObjectArchive = store.archive { ($0.concurrentUploads, $0.concurrentReads) = (4, 2) }
     var stuck: [Task<Void, any Error>] = []
     for id in 0..<100 {
-      stuck.append(start(work, id: id, in: "greedy/\(id)", on: archive.engine.archive(in: hanging, store: "\(id)")))
+      stuck.append(
+        start(
+          work, id: id, in: "greedy\(id * tenants / 100)/\(id)", on: archive.engine.archive(in: hanging, store: "\(id)")
+        ))
     }
     try await pause(for: .seconds(1))
-    #expect(requests.withLockedValue { $0 } == 16)
+    #expect(
+      tenants > 4
+        ? (64..<74).contains(requests.withLockedValue { $0 }) : requests.withLockedValue { $0 } == 16 * tenants)
     let began: NIODeadline = .now()
     try await sample.upload(to: archive)
     #expect(try await sample.readAll(from: archive) == sample.entries)

@@ -38,7 +38,9 @@ struct FailoverRoutes {
     }
     routes.post("\(one)/discard", needs: .operate) { try audited(await broker.failover.discardHeld(of: $0.namespace)) }
     routes.get("\(one)/facts", needs: .administer) { request in
-      try .json(await broker.failover.facts(of: request.namespace, to: query("to", request)))
+      var facts: FailoverFacts = try await broker.failover.facts(of: request.namespace, to: query("to", request))
+      facts.crossNamespaceTransactions = try await broker.transactions.crossing(of: request.namespace)
+      return try .json(facts)
     }
     routes.get("\(one)/clients", needs: .administer) { request in
       let ageMs: Int64 = Int64(try request.queryNumber("minimumAgeMs") ?? 0)

@@ -38,6 +38,10 @@ struct MessageHeaders {
     add("chunk-id", metadata.chunkID)
     add("num-chunks-from-msg", metadata.numChunksFromMessage)
     add("marker-type", metadata.markerType)
+    add("txnid-most-bits", message.broker?.transaction?.coordinator)
+    add("txnid-least-bits", message.broker?.transaction?.number)
+    if message.isAborted { add("txn-aborted", "true") }
+    if message.isHeldBack { add("txn-uncommitted", "true") }
     add("Broker-Entry-Metadata-timestamp", message.broker?.brokerTimestampMs.flatMap { ISO8601.string(ms: $0) })
     add("Broker-Entry-Metadata-index", message.broker?.index)
     if metadata.nullValue { add("null-value", "true") }

@@ -25,9 +25,11 @@ struct MessageRoutes {
         throw PolicyError(
           .preconditionFailed, "The message position in the backlog must be from 1 to 100000")
       }
-      return try Self.response(
-        try await services.broker.messages.peekMessage(Int(index), of: try request.parameter("subscription"), on: topic)
-      )
+      let subscription: String = try request.parameter("subscription")
+      if try Self.readsUncommitted(request), let messages: MessageInspector = services.sources.member?.messages {
+        return try Self.response(try await messages.peekUncommitted(Int(index), of: subscription, on: topic))
+      }
+      return try Self.response(try await services.broker.messages.peekMessage(Int(index), of: subscription, on: topic))
     }
     routes.get("\(one)/ledger/:ledger/entry/:entry", needs: .consume) { request in
       let position = Position(ledgerID: try request.number("ledger"), entryID: try request.number("entry"))
@@ -59,6 +61,19 @@ struct MessageRoutes {
       return try .json(
         MessageIDBody(await services.broker.messages.position(storedSinceMs: since, in: topic) ?? end, of: topic))
     }
+  }
+
+  /// Pulsar's Java client does not send its isolation level: from 3.3 on, it filters by the response's headers. Other
+  /// clients would show an aborted message like any other, so they must ask for it.
+  private static func readsUncommitted(_ request: AdminRequest) throws -> Bool {
+    if let level = try request.word("transactionIsolationLevel", of: ["READ_COMMITTED", "READ_UNCOMMITTED"]) {
+      return level == "READ_UNCOMMITTED"
+    }
+    let java: String = "Pulsar-Java-v"
+    guard let agent: String = request.headers["User-Agent"], agent.hasPrefix(java) else { return false }
+    return !agent.dropFirst(java.count).split(separator: ".").prefix(2).map { Int($0) ?? 0 }.lexicographicallyPrecedes([
+      3, 3,
+    ])
   }
 
   static func response(_ message: PeekedMessage) throws -> AdminResponse {

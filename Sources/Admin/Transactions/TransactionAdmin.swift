@@ -1,5 +1,6 @@
 import AdminAPI
 import Broker
+import Bytes
 import Catalog
 import EventLoops
 import Inputs
@@ -48,6 +49,8 @@ struct TransactionAdmin: Sendable {
     guard let member = services.sources.member else { return TransactionList(isEnabled: false) }
     let views: [CoordinatorView] = try await member.transactions.views()
     var list: TransactionList = TransactionList(isEnabled: isEnabled, transactions: listing.rows(of: views))
+    let crossed: [NamespaceName] = member.transactions.crossedNamespaces(in: views)
+    if !crossed.isEmpty { list.crossedNamespaces = crossed.map(\.description) }
     let omitted: Int = views.reduce(0) { $0 + $1.openCount - $1.open.count + $1.undecidedCount - $1.undecided.count }
     if omitted > 0 { list.problems.append("The newest \(omitted) transactions were not examined.") }
     if await !addHeldTopics(to: &list.transactions) {
@@ -77,6 +80,25 @@ struct TransactionAdmin: Sendable {
     }
     // The abort has succeeded, so a failed look must not fail the call.
     return (try? await summary(of: id)) ?? TransactionSummary(id: id.description, state: "aborted")
+  }
+
+  /// Aborts the open transactions of a role, except for those that it commits meanwhile.
+  func abortAll(of role: Name) async throws -> RoleAbortResult {
+    let transactions: RegionTransactions = try broker.transactions
+    let ids: [TransactionID] = try await transactions.views(limit: Int(Int32.max)).flatMap(\.open)
+      .filter { Name($0.terms.role) == role && [.open, .adopted, .delegated].contains($0.status) }.map(\.id)
+    // As the role itself: an operator's abort could make a commit void.
+    let caller: TransactionCaller = TransactionCaller(role: role.text)
+    let results: [Bool] = try await Set(ids).sorted().concurrentMap(atOnce: 256) { id in
+      do {
+        _ = try await transactions.handle(.end(id, commits: false), coordinator: Int(id.coordinator), by: caller)
+        return true
+      } catch let error as TransactionError {
+        guard error.kind == .invalidStatus else { throw AdminFailure(409, "Cannot abort transaction \(id): \(error)") }
+        return false
+      }
+    }
+    return RoleAbortResult(aborted: results.count { $0 })
   }
 
   func stats(of topic: TopicName, includesParts: Bool) async throws -> TopicStats {

@@ -1,3 +1,4 @@
+import Bytes
 import Catalog
 import EventLoops
 import Inputs
@@ -18,6 +19,15 @@ struct TransactionRoutes: Sendable {
     }
     routes.get("\(base)/:id", needs: .observe) { try .json(await admin.show(TransactionAdmin.id($0.parameter("id")))) }
     routes.post("\(base)/:id/abort", needs: .operate) { try await abort($0.parameter("id")) }
+    routes.post("\(base)/abort", needs: .operate) { request in
+      guard let role: String = request.query["role"], !role.isEmpty else {
+        throw AdminFailure(400, "Missing query parameter role: expected the role whose transactions to abort")
+      }
+      let result: RoleAbortResult = try await admin.abortAll(of: Name(role))
+      var response: AdminResponse = try .json(result)
+      response.audited = "aborted \(result.aborted) transactions of role \(role.shown)"
+      return response
+    }
     routes.post("\(console)/abort", needs: .operate) { request in
       try request.requireJSONContentType()
       return try await abort(request.json([String: String].self, "transaction")["id"] ?? "")

@@ -15,6 +15,9 @@ public struct PeekedMessage: Sendable {
   public var metadata: MessageMetadataView
   /// The payload as stored: perhaps compressed, perhaps a batch.
   public var payload: ByteBuffer
+  /// See ``UncommittedEntry``.
+  package var isAborted: Bool = false
+  package var isHeldBack: Bool = false
 
   /// A message of its parts.
   public init(
@@ -107,6 +110,24 @@ public final class MessageInspector: Sendable {
     } catch let error as SubscriptionError {
       throw BrokerError(error)
     }
+  }
+
+  /// As ``peekMessage(_:of:on:)``, including aborted messages and those that a transaction holds back.
+  package func peekUncommitted(_ number: Int, of subscription: String, on name: TopicName) async throws -> PeekedMessage
+  {
+    let topic: Topic = try await topics.existingTopic(name)
+    let cursor: TopicCursor? = await topic.perform { topic in
+      guard topic.transactions.isUsed else { return nil }
+      return Topic.isReplicatorCursor(subscription)
+        ? topic.log.cursors[subscription] : topic.subscriptions[subscription]?.cursor
+    }
+    guard let cursor else { return try await peekMessage(number, of: subscription, on: name) }
+    guard let found: UncommittedEntry = try await topic.log.uncommittedEntry(number, unacknowledgedBy: cursor) else {
+      throw BrokerError(.messageNotFound, "Message not found: the backlog of \(subscription) has no entry \(number)")
+    }
+    var message: PeekedMessage = try Self.peeked(found.entry)
+    (message.isAborted, message.isHeldBack) = (found.isAborted, found.isHeldBack)
+    return message
   }
 
   /// The entry at a position. Throws `messageNotFound`.

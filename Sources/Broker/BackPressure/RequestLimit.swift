@@ -1,10 +1,11 @@
-import Telemetry
+import Bytes
 import EventLoops
+import Telemetry
 
 /// How many lookups a broker works on at once, over all connections (`maxConcurrentLookupRequest`).
 final class RequestLimit: Sendable {
   private let limit: ManagedAtomic<Int>
-  private let running = ManagedAtomic<Int>(0)
+  private let running: NIOLockedValueBox<Holdings<Name?>> = NIOLockedValueBox(Holdings())
 
   /// - Parameter limit: 0 for none.
   init(_ limit: Int) { self.limit = ManagedAtomic(limit) }
@@ -12,14 +13,18 @@ final class RequestLimit: Sendable {
   func setLimit(_ limit: Int) { self.limit.store(limit, ordering: .relaxed) }
 
   /// Whether one more may begin; if so, `end` must follow.
-  func begin() -> Bool {
-    let now = running.wrappingIncrementThenLoad(ordering: .relaxed)
-    let limit: Int = limit.load(ordering: .relaxed)
-    guard limit > 0, now > limit else { return true }
-    end()
-    Limit.lookups.reached()
-    return false
+  /// - Parameter role: nil without authentication, when clients cannot be told apart.
+  func begin(for role: Name? = nil) -> Bool {
+    let share: FairShare = FairShare(limit: limit.load(ordering: .relaxed))
+    return running.withLockedValue { running in
+      guard share.limit <= 0 || share.admits(holding: role == nil ? 0 : running[role], of: running.total) else {
+        Limit.lookups.reached()
+        return false
+      }
+      running[role] += 1
+      return true
+    }
   }
 
-  func end() { running.wrappingDecrement(ordering: .relaxed) }
+  func end(for role: Name? = nil) { running.withLockedValue { $0[role] -= 1 } }
 }

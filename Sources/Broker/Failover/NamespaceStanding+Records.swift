@@ -14,6 +14,7 @@ extension NamespaceStanding {
       hasSynchronousQuorum: policies?.replicationQuorum?.maxLagMs == 0)
     (lastForcedEpoch, isTarget) = (lastForced, home.transition?.to == local)
     previousRegion = home.previous
+    refusesOtherNamespaces = policies?.singleNamespaceTransactions == true
     if hasSynchronousQuorum || activeRegion != nil {
       peers = (policies?.replicationClusters ?? []).filter { $0 != local }.sorted()
     }

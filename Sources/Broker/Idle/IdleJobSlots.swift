@@ -26,7 +26,9 @@ struct IdleJobSlots: Sendable {
 
   func admits(_ namespace: NamespaceName) -> Bool {
     let tenantLimit: Int = max(2 * width, ceiling / 4)
-    return namespaces[namespace, default: 0] < width && tenants[namespace.tenant, default: 0] < tenantLimit
+    let held: Int = tenants[namespace.tenant, default: 0]
+    return namespaces[namespace, default: 0] < width && held < tenantLimit
+      && (running.count < width || FairShare(limit: ceiling).admits(holding: held, of: running.count))
   }
 
   /// Returns the ticket for ``end(_:)``.

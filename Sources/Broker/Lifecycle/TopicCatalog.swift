@@ -21,6 +21,8 @@ public final class TopicCatalog: Sendable {
 
   let counter: TopicCounter
   private let longLists: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
+  /// How many topics this broker has created in each namespace since it last found ample room for other regions.
+  private let uncounted: NIOLockedValueBox<Holdings<NamespaceName>> = NIOLockedValueBox(Holdings())
   private let context: BrokerContext
   private let directory: TopicDirectory
   private let resolver: PolicyResolver
@@ -66,6 +68,7 @@ public final class TopicCatalog: Sendable {
   }
 
   func requireRoom(in namespace: NamespaceName, _ policies: NamespacePolicies, adding: Int = 1) async throws {
+    noteCreation(of: adding, in: namespace)
     let limit = policies.maxTopicsPerNamespace ?? context.configuration.defaults.maxTopicsPerNamespace
     guard limit > 0 else { return }
     // Without the non-persistent ones of other brokers: a silent broker must not stop this one.
@@ -78,6 +81,32 @@ public final class TopicCatalog: Sendable {
     guard count + adding <= limit else {
       throw BrokerError(.preconditionFailed, "Exceed maximum number of topics in namespace \(namespace): \(limit)")
     }
+  }
+
+  func noteCreation(of topics: Int, in namespace: NamespaceName) {
+    uncounted.withLockedValue { $0[namespace] += topics }
+  }
+
+  /// Keeps another region from filling the metadata store, which all namespaces need. Policy sync cannot lift this limit.
+  ///
+  /// Counting is costly, so it begins only when this broker has created a hundredth of the limit.
+  /// - Parameter partitions: how many would be added; nil for a topic without partitions, which may exist already.
+  func requireRoomForPeer(toCreate name: TopicName, partitions: Int?) async throws {
+    let (namespace, limit): (NamespaceName, Int) = (
+      name.namespace, context.configuration.replicationMaxTopicsPerNamespace
+    )
+    let adding: Int = partitions ?? 1
+    guard limit > 0, adding > limit / 100 - uncounted.withLockedValue({ $0[namespace] }) else { return }
+    if partitions == nil, try await exists(name) { return }
+    let room: Int =
+      try await limit - counter.count(in: namespace) - knownTopics(in: namespace, mode: .nonPersistent).count
+    guard adding <= room else {
+      throw BrokerError(
+        .preconditionFailed,
+        "Another region cannot create \(name), because \(namespace) would have more than \(limit) topics: "
+          + "delete some, or raise replicationMaxTopicsPerNamespace")
+    }
+    if room - adding > limit / 4 { uncounted.withLockedValue { $0[namespace] = 0 } }
   }
 
   /// Whether the topic's record exists, or, without storage, whether it is loaded.

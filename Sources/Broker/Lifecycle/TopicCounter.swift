@@ -36,6 +36,16 @@ final class TopicCounter: Sendable {
     return known?.count
   }
 
+  /// Waits until the namespace is followed.
+  func count(in namespace: NamespaceName) async throws -> Int {
+    let deadline: NIODeadline = .now() + .seconds(10)
+    while NIODeadline.now() < deadline {
+      if let count: Int = recentCount(in: namespace) { return count }
+      try await pause(for: .milliseconds(20))
+    }
+    throw BrokerError.notReady("The topics of \(namespace) are still being counted: try again")
+  }
+
   /// Runs until it is cancelled.
   func run() async {
     await withDiscardingTaskGroup { tasks in

@@ -181,17 +181,25 @@ public final class TopicCreator: Sendable {
   /// Gives a partition that another region sends the partitioned topic around it, with at least as many partitions as
   /// there: clients here would not find its messages otherwise. A Pulsar cluster does not say how many: there the topic grows
   /// with the partitions that come.
-  func preparePartitions(of name: TopicName, atLeast text: String?, mayCreate: Bool = true) async throws {
-    guard let partition = name.partition else { return }
+  ///
+  /// Throws if the namespace has no room for the topic, with or without partitions.
+  func prepareForPeer(_ name: TopicName, atLeast text: String?, mayCreate: Bool = true) async throws {
+    guard let partition = name.partition else {
+      return try await catalog.requireRoomForPeer(toCreate: name, partitions: nil)
+    }
     let partitions = max(text.flatMap { Int($0) } ?? 0, partition + 1)
     let whole = name.partitionedTopic
     if let present = try await resolver.partitionedMetadata(of: whole) {
       if present.partitions < partitions {
+        let added: Int = partitions - present.partitions
+        try await catalog.requireRoomForPeer(toCreate: name, partitions: added)
         try await updatePartitions(whole, to: partitions, isLocalOnly: present.remotePartitionLimit != nil)
+        catalog.noteCreation(of: added, in: name.namespace)
       }
       return
     }
     guard mayCreate else { return }
+    try await catalog.requireRoomForPeer(toCreate: name, partitions: partitions)
     do {
       try await createPartitionedTopic(whole, partitions: partitions)
     } catch let error as BrokerError where error.kind == .conflict {

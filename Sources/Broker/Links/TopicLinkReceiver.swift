@@ -90,7 +90,7 @@ final class TopicLinkReceiver: Sendable {
     guard message.loads else { return nil }
     try await linkAdmission.requireNoPendingDeletion(of: name, in: region)
     guard message.creates else { return try await topics.storedTopic(name) }
-    try await creator.preparePartitions(of: name, atLeast: String(message.partitions))
+    try await creator.prepareForPeer(name, atLeast: String(message.partitions))
     guard case .persistent(let topic) = try await topics.sessionTopic(name, createIfMissing: true, isReplicator: true)
     else {
       return nil

@@ -80,7 +80,7 @@ final class RefillSteps: Sendable {
       }
       return try await topics.open(name)
     }
-    try await creator.preparePartitions(of: name.partition(partitions - 1), atLeast: nil)
+    try await creator.prepareForPeer(name.partition(partitions - 1), atLeast: nil)
     try await creator.createMissingPartitions(of: name)
   }
 

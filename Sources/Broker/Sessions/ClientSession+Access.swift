@@ -13,7 +13,14 @@ extension ClientSession {
   struct Identity {
     /// Kept, because keys and settings change while clients are connected.
     var introduction: Introduction?
-    var principal = Principal()
+    var principal = Principal() {
+      didSet {
+        if sharedNamespaces == nil, principal.role != nil { sharedNamespaces = NIOLockedValueBox(nil) }
+        sharedNamespaces?.withLockedValue { $0 = principal.guest?.namespaces }
+      }
+    }
+    /// For its producers, which live on other loops.
+    private(set) var sharedNamespaces: NIOLockedValueBox<Set<NamespaceName>?>?
     /// Only the last check that was begun counts.
     var checks = 0
     /// How often the rights were looked at again.

@@ -248,13 +248,14 @@ extension ClientSession {
     needing permission: @autoclosure () throws -> Permission, _ body: @escaping @Sendable () async throws -> T,
     then done: @escaping @Sendable (ClientSession, Result<T, any Error>) -> Void
   ) {
-    guard broker.limits.lookups.begin() else {
+    let role: Name? = identity.principal.role
+    guard broker.limits.lookups.begin(for: role) else {
       return done(self, .failure(BrokerError(.tooManyRequests, "Failed due to too many pending lookup requests")))
     }
     run(needing: try permission()) {
       try await body()
     } then: { session, result in
-      session.broker.limits.lookups.end()
+      session.broker.limits.lookups.end(for: role)
       done(session, result)
     }
   }

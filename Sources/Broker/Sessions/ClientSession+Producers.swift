@@ -71,8 +71,8 @@ extension ClientSession {
       let mayCreate: Bool =
         spec.pulsarCluster == nil || self.broker.resolver.allowsAutoCreation(in: topicName.namespace)
       if isNeeded {
-        try await self.broker.creator.preparePartitions(
-          of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions], mayCreate: mayCreate)
+        try await self.broker.creator.prepareForPeer(
+          topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions], mayCreate: mayCreate)
       }
       // A stream shares a loop with its topic, as it does in its origin. That saves each entry a change of threads.
       let topic = try await self.broker.topics.sessionTopic(
@@ -134,6 +134,7 @@ extension ClientSession {
       clientVersion: client?.version ?? "", supportsPartialProducer: client?.features.supportsPartialProducer ?? false)
     spec.namesEpochs = LinkCapabilities(rawValue: client?.features.meridian.capabilities ?? 0).supports(.orderTurn)
     spec.role = identity.principal.transactionRole
+    spec.sharedNamespaces = identity.sharedNamespaces
     spec.isDeduplicated = broker.resolver.canDeduplicate(spec)
     return spec
   }

@@ -175,7 +175,7 @@ struct CoordinatorLink: Sendable {
 
 extension RegionQuestion {
   /// Whether it stays within its namespace, its coordinator and the limits.
-  fileprivate var isWellFormed: Bool {
+  var isWellFormed: Bool {
     let times: ClosedRange<Int64> = 0...(1 << 53)
     guard (0...(1 << 53)).contains(epoch) else { return false }
     switch body {

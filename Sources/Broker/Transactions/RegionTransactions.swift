@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Failover
 import Ownership
 import PulsarWire
 import Telemetry
@@ -64,6 +65,29 @@ package final class RegionTransactions: Sendable {
   package func view(of coordinator: Int, limit: Int = TransactionLimits.batch) async throws -> CoordinatorView {
     guard try await hasRun(coordinator) else { return CoordinatorView(number: coordinator) }
     return try await submit(.view(limit: limit), to: coordinator).require(\.view)
+  }
+
+  /// The replicated namespaces that transactions have recently used together with another, and that still allow it. Sorted.
+  package func crossedNamespaces(in views: [CoordinatorView]) -> [NamespaceName] {
+    let sinceMs: Int64 = WallClock.nowMs() - TransactionLimits.crossingMemoryMs
+    let names: Set<String> = Set(views.flatMap { ($0.crossedAtMs ?? [:]).filter { $0.value > sinceMs }.keys })
+    return names.compactMap { try? NamespaceName($0) }.sorted().filter { namespace in
+      guard let policies: NamespacePolicies = context.policies.cachedPolicies(for: namespace) else { return false }
+      return policies.singleNamespaceTransactions != true
+        && policies.replicationClusters.contains { $0 != context.policies.localCluster }
+    }
+  }
+
+  /// Nil if the namespace is not one of those.
+  package func crossing(of namespace: NamespaceName) async -> FailoverFacts.Crossing? {
+    guard isEnabled else { return nil }
+    do {
+      // A silent coordinator must not delay a failover.
+      let views: [CoordinatorView] = try await withTimeout(.seconds(2), on: context.group.any()) {
+        try await self.views(limit: 0)
+      }
+      return crossedNamespaces(in: views).contains(namespace) ? .seen : nil
+    } catch { return .unchecked }
   }
 
   /// What its coordinator knows of a transaction; both are nil for an unknown one.

@@ -10,7 +10,7 @@ struct TransactionsCommand: AsyncParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "transactions", abstract: "List, show and abort transactions.",
     discussion: "Example: meridian transactions list --older-than 5m",
-    subcommands: [List.self, Show.self, Abort.self])
+    subcommands: [List.self, Show.self, Abort.self, AbortRole.self])
 
   private static let base: String = "/meridian/v1/transactions"
 
@@ -96,6 +96,23 @@ struct TransactionsCommand: AsyncParsableCommand {
       let after: TransactionSummary = try await session.decode(.post("\(target.path)/abort"))
       if target.options.json { return try JSONOutput.print(after) }
       Output.line("Transaction \(after.id) is \(after.state).")
+    }
+  }
+
+  struct AbortRole: AdminVerb {
+    static let configuration: CommandConfiguration = .verb(
+      "abort-role", "Abort all open transactions of a role. This requires a confirmation.",
+      example: "transactions abort-role billing")
+    @OptionGroup var target: RegionTarget
+    @Argument(help: "Role that opened the transactions, as shown by `transactions list`.") var role: String
+    @OptionGroup var confirmation: Confirmation
+
+    func run(_ session: AdminSession) async throws {
+      try confirmation.require(role, "The messages of all open transactions of role \(role.shown) will be discarded")
+      let result: RoleAbortResult = try await session.decode(
+        .post("\(TransactionsCommand.base)/abort", query: [("role", role)]))
+      if target.options.json { return try JSONOutput.print(result) }
+      Output.line("Aborted \(result.aborted) transaction\(result.aborted == 1 ? "" : "s") of role \(role.shown).")
     }
   }
 }

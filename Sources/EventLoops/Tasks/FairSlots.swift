@@ -26,6 +26,7 @@ package struct FairSlots: Sendable {
     fileprivate let tenant: Int
     fileprivate let namespace: Int
     fileprivate let store: Int
+    fileprivate var reserve: Int = 0
 
     /// `store` limits the number of requests. The others limit the sum of their costs.
     package init(total: Int, tenant: Int = .max, namespace: Int = .max, store: Int = .max) {
@@ -33,6 +34,13 @@ package struct FairSlots: Sendable {
       self.tenant = max(1, tenant)
       self.namespace = max(1, namespace)
       self.store = max(1, store)
+    }
+
+    /// For work that can hang: a tenant that holds nothing gets one slot beyond the total, up to twice the total.
+    package func withReserve() -> Limits {
+      var limits: Limits = self
+      limits.reserve = total
+      return limits
     }
   }
 
@@ -122,11 +130,12 @@ package struct FairSlots: Sendable {
     let tenant: Int = tenants[owner.tenant]?.held ?? 0
     let namespace: Int = namespaces[owner.namespace]?.held ?? 0
     let store: Int = stores[owner.store]?.held ?? 0
-    return total < limits.total && tenant < limits.tenant && namespace < limits.namespace && store < limits.store
+    let ceiling: Int = limits.total + (tenant == 0 ? limits.reserve : 0)
+    return total < ceiling && tenant < limits.tenant && namespace < limits.namespace && store < limits.store
   }
 
   private var nextOwner: SlotOwner? {
-    guard total < limits.total else { return nil }
+    guard total < limits.total + limits.reserve else { return nil }
     var best: SlotOwner?
     var bestRank: (Int, Int, Int, Int, Int) = (.max, 0, 0, 0, 0)
     for (owner, queue) in queues where hasRoom(for: owner) {

@@ -103,6 +103,9 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     }
   }
 
+  /// Whether transactions have recently used the namespace together with another.
+  package enum Crossing: String, Codable, Sendable { case seen, unchecked }
+
   /// Of the unloaded topics that have nothing to move, each broker lists at most 1,000.
   package var topics: [Topic]
   /// Empty without authentication.
@@ -113,6 +116,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
   package var uncheckedTopics: Int?
   /// Why a test write failed; empty if it passed. Only the target makes one.
   package var storageProblem: String?
+  /// Only the admin API sets it, because it never stops a failover.
+  package var crossNamespaceTransactions: Crossing?
 
   package init(topics: [Topic], clients: [Client], problems: [String]) {
     (self.topics, self.clients, self.problems) = (topics, clients, problems)

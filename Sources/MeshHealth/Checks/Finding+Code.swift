@@ -19,7 +19,7 @@ extension Finding {
     case schemas, rolledBack
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
-    case clientAddress, credentials, application, openTransactions, noTransactions
+    case clientAddress, credentials, application, openTransactions, noTransactions, crossNamespaceTransactions
 
     // From the plan of another operation.
     case operation

@@ -1,6 +1,6 @@
 import Statistics
 
-/// Finds the topics that a transaction has held back for long.
+/// Finds the topics that a transaction has held back for long, and the transactions that a failover can tear.
 package struct TransactionChecks {
   /// The threshold of the shipped alert.
   package static let heldBackSeconds: Int = 600
@@ -19,7 +19,20 @@ package struct TransactionChecks {
         unchecked("failed to examine the topics of transaction \($0.id)")
       }
       return list.transactions.compactMap(heldBack).prefix(Self.listed) + unexamined
+        + crossing(list.crossedNamespaces ?? [])
     }
+  }
+
+  private func crossing(_ namespaces: [String]) -> [Finding] {
+    guard !namespaces.isEmpty else { return [] }
+    let others: String = namespaces.count > Self.listed ? " and \(namespaces.count - Self.listed) more" : ""
+    let finding: Finding = Finding(
+      .crossNamespaceTransactions, .notice, of: subject,
+      "transactions over several namespaces are in use, and a failover can apply only a part of one: "
+        + namespaces.prefix(Self.listed).joined(separator: ", ") + others,
+      remedy: "Keep the topics of a transaction in one namespace. To enforce that, run `meridian namespaces "
+        + "set-single-namespace-transactions NAMESPACE --enable`.")
+    return [finding]
   }
 
   private func heldBack(by row: TransactionSummary) -> Finding? {

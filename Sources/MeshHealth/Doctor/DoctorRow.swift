@@ -55,7 +55,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .linkWarning: "sync to \(to)"
     case .closed: "open to clients"
     case .address: "names and ports"
-    case .heldBackTopic: "transaction"
+    case .heldBackTopic, .crossNamespaceTransactions: "transaction"
     case .objectStore: "object store"
     case .certificate, .certificateRenewal: "certificate"
     case .pause: "replication pause"

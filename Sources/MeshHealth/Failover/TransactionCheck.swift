@@ -13,10 +13,10 @@ struct TransactionCheck: Sendable {
   /// The target's.
   let quorum: ReplicationQuorum?
 
-  /// Nil if no loaded topic has had transactions.
+  /// Nil if no loaded topic has had transactions, and none is known to use several namespaces.
   var findings: [Finding]? {
     let lists: [[Part]] = facts.values.flatMap(\.topics).compactMap(\.transactions)
-    guard !lists.isEmpty else { return nil }
+    guard !lists.isEmpty || facts.values.contains(where: { $0.crossNamespaceTransactions == .seen }) else { return nil }
     guard survey.home.region != target else { return [] }
     let all: [String: [Part]] = Dictionary(grouping: lists.joined(), by: \.id)
     var (holding, leftOver, voided, adopted): ([String], [String], [String], [String]) = ([], [], [], [])
@@ -38,7 +38,7 @@ struct TransactionCheck: Sendable {
         voided, .warning, "would be voided by \(target)", remedy: "Their commits fail, so clients must repeat them."),
       finding(adopted, .notice, "would be adopted by \(target), where clients can commit or abort them"),
     ]
-    return [incapableTarget].compactMap { $0 } + open.compactMap { $0 }
+    return [incapableTarget, crossing].compactMap { $0 } + open.compactMap { $0 }
   }
 
   private var incapableTarget: Finding? {
@@ -49,6 +49,20 @@ struct TransactionCheck: Sendable {
     return Finding(
       .noTransactions, .critical, of: subject, "the namespace uses transactions, and \(target) would refuse them",
       remedy: "Upgrade the brokers of \(target) if necessary, and set transactionCoordinatorEnabled=true there.")
+  }
+
+  private var crossing: Finding? {
+    let answers: [FailoverFacts.Crossing] = facts.values.compactMap(\.crossNamespaceTransactions)
+    guard !answers.isEmpty else { return nil }
+    guard answers.contains(.seen) else {
+      return Finding(
+        .unchecked, .notice, of: subject, "failed to check whether transactions use several namespaces",
+        remedy: "Run `meridian doctor` to try again.")
+    }
+    return Finding(
+      .crossNamespaceTransactions, .warning, of: subject,
+      "transactions use \(namespace) together with other namespaces, so \(target) can apply only a part of one",
+      remedy: "Stop those applications until all their namespaces have failed over.")
   }
 
   private var subject: Finding.Subject { Finding.Subject(to: target, namespace: "\(namespace)") }

@@ -83,6 +83,9 @@ extension StandaloneConfiguration {
       "maxTopicListWatchersPerConnection", \.broker.maxTopicListWatchersPerConnection,
       "Maximum number of topic list watchers per connection; 0 means no limit."),
     .limit(
+      "replicationMaxTopicsPerNamespace", \.broker.replicationMaxTopicsPerNamespace,
+      "Number of topics and partitions in a namespace beyond which other regions cannot create more; 0 means no limit."),
+    .limit(
       "maxWatchedTopicPatterns", \.broker.maxWatchedTopicPatterns,
       "Maximum number of different topic patterns that a broker watches for its clients; 0 means no limit."),
     .flag(

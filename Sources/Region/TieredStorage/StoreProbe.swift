@@ -51,7 +51,7 @@ struct StoreProbe: Sendable {
     }
     let deadline: NIODeadline = .now() + Self.timeLimit
     // Otherwise the stores of one tenant could use up the time of all others.
-    let slots: FairLimit = FairLimit(FairSlots.Limits(total: 64, tenant: 16, namespace: 4))
+    let slots: FairLimit = FairLimit(FairSlots.Limits(total: 64, tenant: 16, namespace: 4).withReserve())
     let users: [Access: SlotOwner] = owners
     let tested: [ObjectStoreCheck] = await stores.sorted { $0.key.place.identifier < $1.key.place.identifier }
       .concurrentMap { access, untested in

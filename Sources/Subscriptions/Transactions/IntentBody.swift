@@ -52,6 +52,26 @@ package struct IntentBody: Hashable, Sendable {
     self.progress = progress
   }
 
+  /// One body with the effect of all. Nil if one is unreadable, or if they differ in more than their messages.
+  package static func merging(_ bodies: [[UInt8]]) -> [UInt8]? {
+    let decoded: [IntentBody] = bodies.compactMap { try? IntentBody(decoding: $0) }
+    guard decoded.count == bodies.count, var merged: IntentBody = decoded.first else { return nil }
+    for body in decoded.dropFirst() {
+      guard body.withoutMessages == merged.withoutMessages else { return nil }
+      merged.claim.formUnion(body.claim)
+      if let added: MessageSet = body.progress?.acknowledged { merged.progress?.acknowledged.formUnion(added) }
+    }
+    // Together they may exceed what a reader accepts.
+    let bytes: [UInt8] = merged.encoded
+    return (try? IntentBody(decoding: bytes)) == nil ? nil : bytes
+  }
+
+  private var withoutMessages: IntentBody {
+    var body: IntentBody = IntentBody(AcknowledgementClaim(), resetToken: resetToken, progress: progress)
+    body.progress?.acknowledged = MessageSet()
+    return body
+  }
+
   private func requireCountable() throws(InvalidReport) {
     let end: Position = claim.cumulativeEnd ?? .earliest
     guard (-1..<Int64.max).contains(end.entryID) else { throw InvalidReport("an intent has an invalid position") }

@@ -84,6 +84,12 @@ final class LedgerRoller: @unchecked Sendable {
   /// Refuses later appends. Those in flight continue.
   func refuse(_ error: TopicLogError) { pipeline.refuse(error) }
 
+  /// The termination has drained the queue and closed the ledger, so the next append opens another.
+  func resumeAfterTermination() {
+    guard case .terminated? = pipeline.refusal else { return }
+    pipeline = AppendPipeline(maximumFailedLedgers: log.configuration.ledgerReplacementAttempts)
+  }
+
   /// Refuses later appends and fails those in flight.
   func stop(_ error: TopicLogError) { perform(pipeline.stop(error)) }
 

@@ -26,6 +26,9 @@ extension TopicLog {
     }
   }
 
+  /// Lets a terminated log take the records of transactions. From then on, the caller must keep messages out. On the loop.
+  package func resumeAfterTermination() { if !isClosing { roller.resumeAfterTermination() } }
+
   /// Closes the log: refuses appends, waits for those under way (`closeTimeout`), saves every cursor and the record.
   /// Nothing is lost if it is not called, or fails half way: the next owner then recovers the log. Never throws for a log
   /// that has ended already.

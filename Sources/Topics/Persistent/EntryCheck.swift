@@ -18,7 +18,7 @@ struct EntryCheck: Sendable {
   func refusal(of send: PublishRun.Send, in run: PublishRun, from producer: TopicProducer, isOfClient: Bool)
     -> BrokerError?
   {
-    if topic.lifecycle.isTerminated {
+    if topic.lifecycle.isTerminated, isOfClient || !Self.isTransactionRecord(send, in: run) {
       return BrokerError(.topicTerminated, "Topic \(topic.name) was already terminated")
     }
     switch topic.state {
@@ -37,6 +37,12 @@ struct EntryCheck: Sendable {
       return refusal
     }
     return !send.isPlain ? refusal(ofClients: run.metadata(of: send), from: producer) : nil
+  }
+
+  /// Transactions can still acknowledge the messages of a terminated topic, also in other regions.
+  @inline(never)
+  private static func isTransactionRecord(_ send: PublishRun.Send, in run: PublishRun) -> Bool {
+    send.isTransactional && !send.isPlain && run.metadata(of: send).facts.markerType != nil
   }
 
   /// Checks the delivery delay and the schema version of a client's message.

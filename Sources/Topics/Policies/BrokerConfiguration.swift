@@ -89,6 +89,8 @@ public struct BrokerConfiguration: Sendable {
   public var maxTopicListWatchersPerConnection: Int = 100
   /// Different patterns that the broker's topic list watchers follow, 0 for no limit.
   public var maxWatchedTopicPatterns: Int = 1000
+  /// Other regions cannot add topics to a namespace beyond this many; 0 for no limit.
+  public var replicationMaxTopicsPerNamespace: Int = 1_000_000
   /// Whether the broker filters topic lists and serves topic list watchers.
   public var enableBrokerSideSubscriptionPatternEvaluation: Bool = true
   /// The bytes of the longest pattern that the broker evaluates.

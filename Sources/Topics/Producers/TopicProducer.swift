@@ -36,6 +36,8 @@ package struct ProducerSpec: Sendable {
   package var namesEpochs: Bool = true
   /// The client's role, which its transactions must belong to. Empty without authentication.
   package var role: String = ""
+  /// Where the client's credential is valid, if another region has issued it. Its session keeps this up to date.
+  package var sharedNamespaces: NIOLockedValueBox<Set<NamespaceName>?>?
 
   package init(
     producerID: UInt64, life: UInt64 = 0, requestID: UInt64, name: String, isNameChosen: Bool, epoch: UInt64,

@@ -119,7 +119,9 @@ final class OrderQueue: @unchecked Sendable {
       switch desk.gate.decide(order, desk.buffer, standing, refusal: topic.transactionRefusal) {
       case .store(let record, let isAtomic): return (order.id, record, isAtomic)
       case .reply(let reply): completion(reply)
-      case .enrolled: completion(.enrolled(destinations: topic.sharedPolicies.value.plan.remoteClusters.sorted()))
+      case .enrolled:
+        desk.gate.enrolled(by: order)
+        completion(.enrolled(destinations: topic.sharedPolicies.value.plan.remoteClusters.sorted()))
       case .decided(let outcome):
         completion(.decided(outcome, destinations: topic.sharedPolicies.value.plan.remoteClusters.sorted()))
       case .wait: parked[order.id, default: []].append(request)
@@ -128,7 +130,7 @@ final class OrderQueue: @unchecked Sendable {
         completion(.applied)
       case .awaitQuorum(let position):
         if let marker: OpenPart.Marker = desk.buffer.open[order.id]?.marker, marker.epoch == standing.epoch,
-          !standing.isTerminated, topic.quorum?.hasMissed(marker.place, nowMs: standing.nowMs) == true
+          topic.quorum?.hasMissed(marker.place, nowMs: standing.nowMs) == true
         {
           return (order.id, .marker(marker.record), true)
         }

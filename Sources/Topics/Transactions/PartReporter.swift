@@ -77,6 +77,7 @@ final class PartReporter: @unchecked Sendable {
         id: id, topic: topic.name, region: open.origin?.region ?? local, epoch: open.epoch, isLocal: open.origin == nil)
       (part.begin, part.messages, part.hasIntents) = (open.begin, open.messages, !open.intents.isEmpty)
       (part.awaitsInputs, part.enteredEpoch, part.destinations) = (desk.buffer.awaitsInputs(id), entered, destinations)
+      if open.origin == nil, !open.role.text.isEmpty, desk.gate.lacksReach(of: id) { part.lacksReach = true }
       if open.origin != nil { part.arrivedAtMs = open.first.storedAtMs }
       if let marker: OpenPart.Marker = open.marker {
         // A region that the marker does not count never completes it, and asks the one that wrote it.

@@ -82,6 +82,12 @@ package struct TopicTransactions: Sendable {
     return try desk.gate.admit(to: id, role: role, adding: bytes, desk.buffer, standing(nowMs: nowMs))
   }
 
+  /// Follows the admission of a client's entry.
+  /// - Parameter shared: where the client's credential is valid; nil unless another region has issued it.
+  func requireReach(of id: TransactionID, within shared: Set<NamespaceName>?) throws {
+    if let shared { try desk.gate.requireReach(of: id, within: shared) }
+  }
+
   /// Stores an intent. `completion` is called once the synchronous quorum has it too, if there is one.
   package func append(
     _ intent: TransactionRecord.Intent, of id: TransactionID, role: String,
@@ -94,7 +100,7 @@ package struct TopicTransactions: Sendable {
   func standing(nowMs: Int64) -> TransactionGate.Standing {
     var standing: TransactionGate.Standing = TransactionGate.Standing(
       epoch: max(epoch, topic.writer.logEpoch), isServing: topic.lease.isHeld, hasQuorum: topic.quorum != nil,
-      isSynchronous: topic.quorum?.isSynchronous == true, isTerminated: topic.lifecycle.isTerminated, nowMs: nowMs)
+      isSynchronous: topic.quorum?.isSynchronous == true, nowMs: nowMs)
     // The log has entries of a failover that the topic has not heard of.
     if topic.writer.localEpoch != standing.epoch { standing.isServing = false }
     guard let fence: TopicFence = topic.fence else { return standing }
@@ -106,7 +112,7 @@ package struct TopicTransactions: Sendable {
   /// The topic has taken new policies.
   func policiesApplied() { topic.transactionDesk?.enter(epoch, topic) }
 
-  /// A terminated log takes no markers, and other regions need those of atomic transactions.
+  /// An entry on its way would fail, and an atomic transaction of another region may have more messages to come.
   func requireTerminable() throws(BrokerError) {
     guard let desk: TransactionDesk = topic.transactionDesk,
       !desk.gate.isIdle || desk.buffer.open.values.contains(where: \.isAtomic)

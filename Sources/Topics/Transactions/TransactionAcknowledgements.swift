@@ -59,10 +59,12 @@ package struct TransactionAcknowledgements: Sendable {
   /// Acknowledges messages with the commit. `completion` gets a ``TransactionError`` or a ``BrokerError``, or nil.
   package func acknowledge(
     _ ids: [Acknowledgement], isCumulative: Bool, by consumer: SubscriptionConsumer, of subscription: Subscription,
-    in id: TransactionID, role: String, completion: @escaping ((any Error)?) -> Void
+    in id: TransactionID, role: String, sharedNamespaces: Set<NamespaceName>? = nil,
+    completion: @escaping ((any Error)?) -> Void
   ) {
     do {
       let begin: TransactionRecord.Begin = try topic.transactions.admit(intentOf: id, role: role)
+      try topic.transactions.requireReach(of: id, within: sharedNamespaces)
       guard !ids.isEmpty else { return completion(nil) }
       let (claim, ticket): (AcknowledgementClaim, UInt64) = try subscription.requireTransactions().propose(
         ids, isCumulative: isCumulative, by: consumer, in: id)

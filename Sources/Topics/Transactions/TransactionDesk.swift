@@ -84,6 +84,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
       topic.log.requireTransactionMark()
       topic.log.visibility = self
     }
+    if topic.lifecycle.isTerminated { topic.log.resumeAfterTermination() }
     pushes += 1
     gate.pushed(entry)
   }
@@ -133,6 +134,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
         case .aborted: counters.aborts += 1
         case .void: counters.voids += 1
         }
+        gate.forgetReach(of: id)
         tell(id, outcome, part.intents, topic)
         // The listeners wake dispatchers and replicators.
         topic.log.visibilityChanged()

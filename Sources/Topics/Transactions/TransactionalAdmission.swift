@@ -64,6 +64,7 @@ struct TransactionalAdmission: Sendable {
       let begin: TransactionRecord.Begin = try topic.transactions.admit(
         to: id, role: producer.spec.role, adding: topic.sharedPolicies.value.isDeduplicationEnabled ? 0 : nil,
         nowMs: nowMs)
+      try topic.transactions.requireReach(of: id, within: producer.spec.sharedNamespaces?.withLockedValue { $0 })
       guard !begin.isAtomic || !send.hasReplicateTo else {
         throw TransactionError(
           .notAllowed, "A message of a transaction cannot list its regions while the namespace has an active region")

@@ -3,7 +3,10 @@ import PulsarWire
 /// What a coordinator asks of a topic. Every order is safe to repeat.
 package enum ParticipantOrder: Codable, Hashable, Sendable {
   /// Stores the begin record. `epoch` and `isAtomic` are the same for all topics of the namespace.
-  case enrol(TransactionID, role: String, openedAtMs: Int64, deadlineMs: Int64, epoch: Int, isAtomic: Bool)
+  /// `reach` is set if an authenticated role's transaction has several namespaces.
+  case enrol(
+    TransactionID, role: String, openedAtMs: Int64, deadlineMs: Int64, epoch: Int, isAtomic: Bool,
+    reach: TransactionReach? = nil)
   /// Stores the marker, unless the topic has one of this epoch.
   case mark(TransactionID, TransactionOutcome, epoch: Int, isImmediate: Bool, participants: [String: Int])
   /// Applies an outcome that the coordinator has stored, without an entry in the log.
@@ -11,7 +14,7 @@ package enum ParticipantOrder: Codable, Hashable, Sendable {
 
   package var id: TransactionID {
     switch self {
-    case .enrol(let id, _, _, _, _, _), .mark(let id, _, _, _, _), .resolve(let id, _): id
+    case .enrol(let id, _, _, _, _, _, _), .mark(let id, _, _, _, _), .resolve(let id, _): id
     }
   }
 }

@@ -47,6 +47,8 @@ package struct TransactionPart: Codable, Hashable, Sendable {
   package var enteredEpoch: Int = 0
   /// The other regions that the topic is replicated to.
   package var destinations: [String] = []
+  /// True if the topic was loaded after the enrolment, and needs it again to learn the ``TransactionReach``.
+  package var lacksReach: Bool?
 
   package init(id: TransactionID, topic: TopicName, region: String, epoch: Int, isLocal: Bool) {
     (self.id, self.topic, self.region, self.epoch, self.isLocal) = (id, topic, region, epoch, isLocal)

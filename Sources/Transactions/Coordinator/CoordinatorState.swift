@@ -1,4 +1,6 @@
+import Bytes
 import Catalog
+import EventLoops
 import PulsarWire
 
 /// All that a transaction coordinator decides. It has no I/O and no clock: events go in, and actions come out.
@@ -14,7 +16,7 @@ package struct CoordinatorState: Sendable {
   private var replicas: Replicas
   private var router: EndRouter = EndRouter()
   private var parked: [TransactionID: [ParkedRequest]] = [:]
-  private var parkedCount: Int = 0
+  private var parkedByRole: Holdings<Name> = Holdings()
   private var hasStarted: Bool = false
   private var sweptAtMs: Int64 = 0
   private var expiryDueAtMs: Int64 = .min
@@ -34,7 +36,7 @@ package struct CoordinatorState: Sendable {
   /// are durable, the log before them is not needed.
   package func checkpoint() -> [CoordinatorRecord] {
     journal.outcomes.checkpoint(coordinator: UInt64(settings.number)) + journal.void.map { .voided($0) }
-      + own.checkpoint
+      + journal.crossings.sorted { $0.key < $1.key }.map { .crossed($0.key, atMs: $0.value) } + own.checkpoint
   }
 
   package var needsTicks: Bool { !own.isEmpty || !replicas.isEmpty || !parked.isEmpty }
@@ -102,6 +104,7 @@ package struct CoordinatorState: Sendable {
       touchAll()
       guard nowMs >= expiryDueAtMs else { return }
       expiryDueAtMs = nowMs + Self.expiryIntervalMs
+      journal.expireCrossings(nowMs: nowMs)
       journal.expireOutcomes(beforeMs: nowMs - settings.outcomeRetentionMs)
     }
   }
@@ -120,6 +123,9 @@ package struct CoordinatorState: Sendable {
     if isJudged {
       replicas.record(part, isSurveyed: isSurveyed, nowMs: moment.nowMs, in: &journal)
     } else if own.mayGovern(key) {
+      if part.lacksReach == true, let order = own[TransactionKey(part.id)]?.reminder(for: part.topic) {
+        journal.emit(.order(part.topic, order))
+      }
       // The region that had adopted it has ended it, and all regions have become active before the news came.
       if let marker = part.marker, marker.region != moment.region, marker.epoch > part.epoch,
         own[TransactionKey(part.id)] != nil, journal.outcomes.applying(to: key) == nil
@@ -227,14 +233,15 @@ package struct CoordinatorState: Sendable {
   }
 
   private mutating func park(_ request: ParkedRequest) {
+    let role: Name = Name(request.caller.role)
     if !isMine(request.id) {
       let message: String = "transaction \(request.id) does not belong to coordinator \(settings.number)"
       answer(request, .refused(TransactionError(.notFound, message)))
-    } else if parkedCount >= settings.maximumParked {
-      answer(request, .unavailable(reason: "\(parkedCount) requests are waiting in the transaction coordinator"))
+    } else if !FairShare(common: settings.maximumParked).admits(holding: parkedByRole[role], of: parkedByRole.total) {
+      answer(request, .unavailable(reason: "\(parkedByRole.total) requests are waiting in the transaction coordinator"))
     } else {
       parked[request.id, default: []].append(request)
-      parkedCount += 1
+      parkedByRole[role] += 1
       journal.touch(request.id)
     }
   }
@@ -289,7 +296,7 @@ package struct CoordinatorState: Sendable {
         result = .unavailable(reason: "transaction \(id) is still waiting (\(request.obstacle)); try again")
       }
       if let result {
-        parkedCount -= 1
+        parkedByRole[Name(request.caller.role)] -= 1
         answer(request, result)
       } else {
         parked[id, default: []].append(request)
@@ -313,6 +320,9 @@ package struct CoordinatorState: Sendable {
     view.void = journal.void.sorted { $0.id < $1.id }
     (view.lastNumber, view.oldestOpenedAtMs) = (own.numbers.last, open.first?.terms.openedAtMs)
     (view.outcomeRanges, view.counters) = (journal.outcomes.runCount, journal.counters)
+    if !journal.crossings.isEmpty {
+      view.crossedAtMs = journal.crossings.reduce(into: [:]) { $0[$1.key.description] = $1.value }
+    }
     return view
   }
 

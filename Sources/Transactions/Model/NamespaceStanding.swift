@@ -27,6 +27,8 @@ package struct NamespaceStanding: Hashable, Sendable {
   package var previousRegion: String?
   /// The other regions that the namespace is replicated to, sorted. Needed only with an active region.
   package var peers: [String] = []
+  /// The policy `singleNamespaceTransactions`.
+  package var refusesOtherNamespaces: Bool = false
 
   package init(
     epoch: Int = 0, activeRegion: String? = nil, isFrozen: Bool = false, entry: Entry = .drained,

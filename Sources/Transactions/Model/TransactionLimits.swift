@@ -4,7 +4,7 @@ package enum TransactionLimits {
   package static let coordinators: Int = 4
   /// Topics and partitions in one transaction.
   package static let participants: Int = 1000
-  /// Bytes that a topic spends on its undecided transactions before it refuses more from its clients.
+  /// Bytes that a topic spends on its undecided transactions before it refuses more from the roles that have the most.
   package static let openBytesPerTopic: Int = 1 << 20
   /// The same for transactions from other regions, whose streams then wait. It exceeds what an origin can have open.
   package static let replicatedBytesPerTopic: Int = 2 << 20
@@ -12,6 +12,8 @@ package enum TransactionLimits {
   package static let abortedBytesPerTopic: Int = 1 << 20
   /// How far the clocks of two regions may differ when a gap is compared with a transaction.
   package static let clockSkewMs: Int64 = 60_000
+  /// How long a transaction over several namespaces is reported. It covers a weekly job.
+  package static let crossingMemoryMs: Int64 = 8 * 24 * 3_600_000
   /// The items of one call between coordinators, topics and regions.
   package static let batch: Int = 1000
 }

@@ -34,6 +34,15 @@ import Testing
     #expect(next(refusing: "") == topics[0])
   }
 
+  @Test func fourTenantsCannotReachTheCeiling() throws {
+    var slots: IdleJobSlots = IdleJobSlots(width: 4, ceiling: 128)
+    let start: NIODeadline = .uptimeNanoseconds(1)
+    for name in try (0..<200).map({ try NamespaceName("t\($0 % 4)/\($0)") }) where slots.admits(name) {
+      _ = slots.begin(in: name, now: start)
+    }
+    #expect(slots.hasRoom(now: start + .seconds(2)) && slots.admits(.publicDefault))
+  }
+
   @Test func slowTopicsCountOnlyAgainstTheirNamespaceTheirTenantAndTheCeiling() throws {
     let names: [NamespaceName] = try ["a/1", "a/2", "a/3", "b/1"].map { try NamespaceName($0) }
     var slots: IdleJobSlots = IdleJobSlots(width: 2, ceiling: 5)

@@ -234,6 +234,8 @@ private struct SessionFixture {
     #expect(limit.begin() && limit.begin() && !limit.begin())
     limit.end()
     #expect(limit.begin() && !limit.begin())
+    let shared = RequestLimit(100)
+    #expect(["greedy", "other"].map { role in (0..<100).count { _ in shared.begin(for: Name(role)) } } == [75, 5])
     let none = RequestLimit(0)
     #expect((0..<100).allSatisfy { _ in none.begin() })
   }

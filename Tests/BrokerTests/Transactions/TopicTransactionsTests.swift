@@ -187,7 +187,7 @@ private struct Scene {
     }
   }
 
-  @Test func aTerminatedTopicEndsItsTransactionsWithoutMarkers() async throws {
+  @Test func aTerminatedTopicStillTakesRecords() async throws {
     try await Scene.with { scene in
       let (client, consumer) = (try await scene.region.connect(), try await scene.region.connect())
       try await client.producer(Scene.topic, name: "p")
@@ -199,11 +199,12 @@ private struct Scene {
       }
       try await client.close()
       let last = try await scene.loaded().terminate()
-      #expect(try await scene.enrol(3) == .refused(TransactionError(.notAllowed, "The topic is terminated")))
+      #expect(try await scene.enrol(3) == .enrolled(destinations: []))
+      #expect(try await scene.mark(3, .committed) == .applied)
       #expect(try await scene.mark(1, .aborted) == .applied)
       #expect(try await scene.mark(2, .committed) == .applied)
       #expect(try await consumer.text() == "m2")
-      #expect(try await scene.loaded().onLoop { $0.log.lastConfirmed == last && !$0.transactions.hasUndecided })
+      #expect(try await scene.loaded().onLoop { $0.log.terminatedPosition == last && !$0.transactions.hasUndecided })
       try await consumer.close()
     }
   }

@@ -1,11 +1,13 @@
 import Access
 import Bytes
+import Catalog
 import PulsarWire
 import TestSupport
 import Testing
 import TopicLog
 import Transactions
 
+@testable import Subscriptions
 @testable import Topics
 
 private func id(_ number: UInt64) -> TransactionID { TransactionID(coordinator: 1, number: number) }
@@ -313,6 +315,55 @@ private struct Log {
     }
     #expect(isAdmitted(afterMs: 98))
     #expect(!isAdmitted(afterMs: 99))
+  }
+
+  @Test func aRoleThatFillsTheTopicLeavesRoomForOthers() {
+    var log = Log()
+    func enrols(_ role: String) -> Bool {
+      let number = UInt64(log.next + 1)
+      let order = ParticipantOrder.enrol(
+        id(number), role: role, openedAtMs: 1, deadlineMs: 9, epoch: 0, isAtomic: false)
+      guard case .store(let record, _) = TransactionGate().decide(order, log.buffer, .init(), refusal: { _ in nil })
+      else { return false }
+      log.store(number, .record(record))
+      return true
+    }
+    #expect((0..<6000).count { _ in enrols("reader") } == 5296)
+    #expect((0..<300).allSatisfy { _ in enrols("writer") })
+  }
+
+  @Test(arguments: [Int64(1), 2]) func awaitedAcknowledgementsAreMerged(stride: Int64) throws {
+    var (log, all) = (opened(), AcknowledgementClaim())
+    for position in (0..<3000).map({ at($0 * stride, ledger: 2) }) {
+      var claim = AcknowledgementClaim()
+      claim.insert(position)
+      all.insert(position)
+      let body = IntentBody(claim, resetToken: 5).encoded
+      log.store(1, .record(.intent(.init(subscription: Name("s"), horizon: position, body: body))))
+    }
+    let part = try #require(log.buffer.open[id(1)])
+    let claims = try part.intents.map { try IntentBody(decoding: $0.intent.body).claim }
+    #expect(claims.reduce(into: AcknowledgementClaim()) { $0.formUnion($1) } == all)
+    #expect(part.entries == 3000 && part.horizon == all.horizon && part.intents.last?.position == at(3000))
+    #expect(log.buffer.openBytes < (stride == 1 ? 3000 : 30_000))
+    #expect(TransactionBuffer(decoding: log.buffer.encode()) == log.buffer)
+    #expect(IntentBody.merging([5, 6].map { IntentBody(all, resetToken: $0).encoded }) == nil)
+  }
+
+  @Test func aSharedCredentialMustBeValidInEveryNamespace() throws {
+    var gate = TransactionGate()
+    let both: Set<NamespaceName> = [.publicDefault, try NamespaceName("a/private")]
+    func enrol(_ reach: TransactionReach?) {
+      gate.enrolled(
+        by: .enrol(id(1), role: "app", openedAtMs: 1, deadlineMs: 9, epoch: 0, isAtomic: false, reach: reach))
+    }
+    #expect(throws: BrokerError.self) { try gate.requireReach(of: id(1), within: both) }
+    enrol(nil)
+    try gate.requireReach(of: id(1), within: [.publicDefault])
+    enrol(TransactionReach(both))
+    enrol(nil)
+    #expect(throws: TransactionError.self) { try gate.requireReach(of: id(1), within: [.publicDefault]) }
+    try gate.requireReach(of: id(1), within: both)
   }
 
   @Test func aStreamAtTheLimitWaitsButNotForEver() {

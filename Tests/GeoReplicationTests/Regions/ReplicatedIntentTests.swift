@@ -124,6 +124,25 @@ private func withStandby(
     }
   }
 
+  @Test(.virtualTime) func aTerminatedStandbyFollowsMergedAcknowledgements() async throws {
+    try await withStandby { us, eu in
+      try await us.producer.send(40)
+      await eventually { try await eu.backlog().count == 43 }
+      for copy in [us, eu] { _ = try await copy.topic.terminate() }
+      let (transactions, caller) = (us.region.broker.transactions, TransactionCaller(role: ""))
+      let texts = try await us.backlog()
+      let id = try await transactions.handle(.open(timeoutMs: 3_600_000), coordinator: 0, by: caller)
+      _ = try await transactions.handle(.add(id, topics: [us.name]), coordinator: 0, by: caller)
+      for text in texts where text != "us-1" {
+        #expect(try await us.acknowledge([us.position(text)], in: id.number) == [nil])
+      }
+      await eventually { try await eu.topic.onLoop { $0.transactionDesk?.buffer.open[id]?.entries } == 42 }
+      #expect(try await eu.topic.onLoop { $0.transactionDesk?.buffer.open[id]?.intents.count } == 11)
+      _ = try await transactions.handle(.end(id, commits: true), coordinator: 0, by: caller)
+      for copy in [us, eu] { await eventually { try await copy.backlog().filter { $0.hasPrefix("us-") } == ["us-1"] } }
+    }
+  }
+
   @Test(.virtualTime) func aStandbyKeepsTheInputOfAVoidTransactionAndSaysSoUntilItExpires() async throws {
     try await withStandby { us, eu in
       let intent = try await us.intent(for: "us-0")

@@ -117,6 +117,7 @@ struct Story {
     broker.compaction.monitorInterval = .seconds(2)
     if let transactions, !broker.isWitness {
       broker.transactionCoordinatorEnabled = broker.clusterName != transactions.plainPeer
+      broker.maxActiveTransactionsPerCoordinator = Hoarder.capacity
     }
     if has(.eventTime) { broker.compaction.order = .eventTime }
     if has(.idleUnloading) { broker.topicIdleUnloadTime = .seconds(1) }

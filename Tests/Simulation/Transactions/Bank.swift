@@ -32,6 +32,7 @@ final class Bank: @unchecked Sendable {
   private let workers: [Clerk]
   /// The first writes the checkpoints. The others commit them by ID, and the last is configured with another region.
   private let flink: [Clerk]
+  private var stages: [PipelineStage] = []
   private var isOpen: Bool = false
   private var checkpoint: Deal?
   /// False once the next checkpoint is due, even if it is still being written.
@@ -80,7 +81,7 @@ final class Bank: @unchecked Sendable {
         "PUT", AdminClient.path(of: topic) + "/subscription/\(Self.archive)", query: ["replicated": "true"],
         body: #"{"ledgerId":-1,"entryId":-1}"#, in: active.name)
     }
-    let stages: [PipelineStage] = [
+    stages = [
       PipelineStage(from: Self.inputs, to: Self.middle, workers[1], books),
       PipelineStage(from: Self.middle, to: Self.outputs, workers[2], books),
     ]
@@ -185,10 +186,26 @@ final class Bank: @unchecked Sendable {
     }
   }
 
+  /// The pipeline must process a terminated topic, even after another role has taken all the transactions that it can get.
+  private func drainLastInputs() throws {
+    // Otherwise, inputs could still arrive from another region.
+    guard isOpen, admin.active != nil, !books.deals.contains(where: \.metForcedFailover) else { return }
+    try Hoarder.fill(active, mesh, books)
+    let feeder: Clerk = workers[0]
+    stages[0].isPaused = true
+    feeder.assign { await feeder.sendPlain(2, to: Self.inputs) }
+    try stage.run(atMost: .seconds(40)) { feeder.isIdle ? nil : "the last inputs get no receipt" }
+    feeder.client.machine.crash()
+    try admin.send("POST", AdminClient.path(of: Self.inputs) + "/terminate", in: active.name)
+    stages[0].isPaused = false
+    try settle()
+  }
+
   /// Ends the applications, and checks that they leave nothing behind.
   func close() throws {
     commitCheckpoint()
     try settle()
+    if dice.percent(50) { try drainLastInputs() }
     lastActive = admin.active
     Reckoning(books: books, regions: admin.regions, active: active).noteMilestones()
     lookout.load(in: admin.regions)

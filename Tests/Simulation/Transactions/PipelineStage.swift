@@ -11,6 +11,7 @@ final class PipelineStage: @unchecked Sendable {
   }
 
   let consumer: PostingConsumer
+  var isPaused: Bool = false
   private let clerk: Clerk
   private let books: Books
   private let output: TopicName
@@ -26,6 +27,7 @@ final class PipelineStage: @unchecked Sendable {
   }
 
   private func process(_ delivery: PostingConsumer.Delivery) async {
+    while isPaused { await clerk.client.backOff() }
     let entry: MessageIDData = MessageIDData(ledgerID: delivery.id.ledgerID, entryID: delivery.id.entryID)
     var isDone: Bool = true
     if kind == .batchIndex, delivery.batchSize > 1 {

@@ -107,7 +107,7 @@ final class ModelTopic {
 
   func perform(_ order: ParticipantOrder) -> ParticipantReply {
     switch order {
-    case .enrol(let id, let role, let openedAtMs, let deadlineMs, let epoch, let isAtomic):
+    case .enrol(let id, let role, let openedAtMs, let deadlineMs, let epoch, let isAtomic, _):
       if standing.epoch > epoch { return .superseded(epoch: standing.epoch) }
       guard isWritable else { return .retry(reason: "frozen") }
       if let outcome = states[id]?.outcome { return .decided(outcome, destinations: destinations) }

@@ -82,7 +82,6 @@ import Testing
     let id = try bench.open()
     #expect(bench.refusal(bench.send(.open(timeoutMs: 1000))) == .notAllowed)
     #expect(bench.refusal(bench.send(.open(timeoutMs: 1000), by: "second")) == nil)
-    #expect(bench.refusal(bench.send(.open(timeoutMs: 1000), by: "third")) == .notAllowed)
     #expect(bench.refusal(bench.send(.add(id, topics: [a]), by: "second")) == .notAllowed)
     #expect(bench.refusal(bench.send(.end(id, commits: false), by: "second")) == .notAllowed)
     let topics = try (0..<1000).map { try TopicName("bank/ledger/t\($0)") }

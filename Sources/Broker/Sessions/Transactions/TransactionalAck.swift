@@ -14,6 +14,7 @@ final class TransactionalAck: Sendable {
   private let requestID: UInt64?
   private let transaction: TransactionID
   private let role: String
+  private let sharedNamespaces: Set<NamespaceName>?
   private let isCumulative: Bool
   private let ids: [Acknowledgement]
 
@@ -21,6 +22,7 @@ final class TransactionalAck: Sendable {
     (self.session, self.ids, consumerID, requestID) = (session, ids, ack.consumerID, ack.requestID)
     transaction = TransactionID(coordinator: ack.txnMostBits, number: ack.txnLeastBits)
     (role, isCumulative) = (session.identity.principal.transactionRole, ack.type == .cumulative)
+    sharedNamespaces = session.identity.principal.guest?.namespaces
   }
 
   /// What it costs its topic, in IDs.
@@ -70,7 +72,8 @@ final class TransactionalAck: Sendable {
       return finish(Self.foreign(id.position), in: topic)
     }
     topic.transactionAcknowledgements.acknowledge(
-      ids, isCumulative: isCumulative, by: consumer, of: subscription, in: transaction, role: role
+      ids, isCumulative: isCumulative, by: consumer, of: subscription, in: transaction, role: role,
+      sharedNamespaces: sharedNamespaces
     ) { self.finish($0, in: topic) }
   }
 

@@ -1,4 +1,5 @@
 import Access
+import Bytes
 import PulsarWire
 import TopicLog
 import Transactions
@@ -20,6 +21,10 @@ struct OpenPart: Hashable, Sendable {
     var place: Place
   }
 
+  /// Intents are merged whenever a part has a multiple of this many.
+  private static let mergeInterval: Int = 32
+  private static let mergeWindow: Int = 4 * mergeInterval
+
   /// The region that wrote its entries; nil if they were written to this very log.
   private(set) var origin: OriginKey?
   private(set) var epoch: Int
@@ -40,6 +45,9 @@ struct OpenPart: Hashable, Sendable {
   var hasVoidInputs: Bool = false
   /// At least what it takes in a snapshot, unless names of regions are very long.
   private(set) var bytes: Int = 192
+
+  /// Whom it counts against.
+  var role: Name { Name(begin?.role ?? "") }
 
   /// A part that `entry` is about to be added to.
   init(for entry: TransactionEntry, at place: Place) {
@@ -77,6 +85,15 @@ struct OpenPart: Hashable, Sendable {
     }
   }
 
+  /// A client that awaits each acknowledgement writes an intent for each. Merged, a range of messages takes a few bytes.
+  mutating func mergeIntentsIfDue() {
+    guard intents.count.isMultiple(of: Self.mergeInterval) else { return }
+    let latest: [StoredIntent] = intents.suffix(Self.mergeWindow)
+    intents.removeLast(latest.count)
+    for stored in latest { bytes -= Self.bytes(of: stored.intent) }
+    for stored in latest.merged() { keep(stored) }
+  }
+
   /// This part, which was read from the log, with the records that only the buffer still has.
   func withTrimmedEntries(of known: OpenPart) -> OpenPart {
     var part: OpenPart = self
@@ -86,10 +103,12 @@ struct OpenPart: Hashable, Sendable {
       known.origin, known.epoch, known.first, marker ?? known.marker
     )
     if begin == nil, let record: TransactionRecord.Begin = known.begin { part.keep(record) }
-    for intent in known.intents where intent.position < first.position {
-      part.entries += 1
+    // A merged intent may include trimmed ones, whatever its position. Applying one twice does no harm.
+    for intent in known.intents where !intents.contains(intent) {
+      if intent.position < first.position { part.entries += 1 }
       part.keep(intent)
     }
+    part.entries = max(part.entries, known.entries)
     part.intents.sort { $0.position < $1.position }
     return part
   }

@@ -35,7 +35,7 @@ struct SequenceHoles: Equatable, Sendable {
 
   static let holesPerProducer: Int = 1024
   private static let maximumBytes: Int = 256 << 10
-  private static let spanBytes: Int = 20
+  static let spanBytes: Int = 20
 
   private var producers: [Name: Producer] = [:]
   /// Where each undecided transaction's spans are.

@@ -1,4 +1,6 @@
 import Access
+import Bytes
+import EventLoops
 import PulsarWire
 import Queues
 import TopicLog
@@ -25,7 +27,9 @@ struct TransactionBuffer: Equatable, Sendable {
   private(set) var aborted: AbortedTransactions = AbortedTransactions()
   private(set) var recent: RecentOutcomes = RecentOutcomes()
   private(set) var holes: SequenceHoles = SequenceHoles()
-  private var partBytes: Int = 0
+  /// Both by role.
+  private var partBytes: Holdings<Name> = Holdings()
+  private var partMessages: Holdings<Name> = Holdings()
   /// The parts with messages, in the order of their first ones. Only the first is sure to be still open.
   private var holders: Deque<(id: TransactionID, position: Position)> = []
   /// How many open parts with messages each epoch has.
@@ -43,9 +47,20 @@ struct TransactionBuffer: Equatable, Sendable {
   /// When that was stored.
   var heldBackSinceMs: Int64? { holders.first.flatMap { open[$0.id]?.firstMessage?.storedAtMs } }
   /// What counts toward the limits on open transactions.
-  var openBytes: Int { partBytes + holes.openBytes }
+  var openBytes: Int { partBytes.total + holes.openBytes }
   /// Whether the topic must stay loaded.
   var hasWork: Bool { !open.isEmpty || !unsaved.isEmpty }
+
+  /// At least a role's part of ``openBytes``.
+  func openBytes(of role: Name) -> Int {
+    partBytes[role] + min(holes.openBytes, partMessages[role] * SequenceHoles.spanBytes)
+  }
+
+  private mutating func count(_ part: OpenPart?, _ step: Int) {
+    guard let part else { return }
+    partBytes[part.role] += step * part.bytes
+    partMessages[part.role] += step * min(part.messages, TransactionLimits.openBytesPerTopic)
+  }
 
   func disposition(of id: TransactionID, isAtomic: Bool) -> TransactionDisposition {
     if aborted.contains(id) { return .hidden(isAtomic: isAtomic) }
@@ -82,13 +97,15 @@ struct TransactionBuffer: Equatable, Sendable {
     let place: OpenPart.Place = OpenPart.Place(
       position: position, originPosition: entry.originPosition ?? position, storedAtMs: entry.storedAtMs)
     var part: OpenPart = open.removeValue(forKey: id) ?? OpenPart(for: entry, at: place)
-    let (bytes, wasHolding): (Int, Bool) = (isNew ? 0 : part.bytes, part.firstMessage != nil)
+    let wasHolding: Bool = part.firstMessage != nil
+    if !isNew { count(part, -1) }
     part.add(entry, at: place)
-    partBytes += part.bytes - bytes
     if !wasHolding, part.firstMessage != nil { hold(id, at: position, epoch: part.epoch) }
     if case .record(.intent) = entry.content, let intent: StoredIntent = part.intents.last {
       effects.append(.intent(intent, of: id))
+      part.mergeIntentsIfDue()
     }
+    count(part, 1)
     if entry.origin != nil, isNew || part.marker != nil { effects.append(.changed(id)) }
     open[id] = part
     if case .record(.marker(let marker)) = entry.content, marker.isImmediate, entry.origin == nil {
@@ -127,9 +144,10 @@ struct TransactionBuffer: Equatable, Sendable {
   mutating func resolve(_ id: TransactionID, _ outcome: TransactionOutcome, effects: inout [Effect]) {
     recent.note(id, outcome)
     guard let part: OpenPart = open.removeValue(forKey: id) else { return }
-    partBytes -= part.bytes
+    count(part, -1)
     if outcome == .committed, !part.intents.isEmpty {
-      partBytes += part.bytes - (unsaved.updateValue(part, forKey: id)?.bytes ?? 0)
+      count(unsaved.updateValue(part, forKey: id), -1)
+      count(part, 1)
     }
     holes.end(id, isCommitted: outcome == .committed)
     effects.append(.ended(id, outcome, part))
@@ -159,7 +177,7 @@ struct TransactionBuffer: Equatable, Sendable {
   }
 
   /// The acknowledgements of a committed transaction are in saved cursors.
-  mutating func intentsSaved(_ id: TransactionID) { partBytes -= unsaved.removeValue(forKey: id)?.bytes ?? 0 }
+  mutating func intentsSaved(_ id: TransactionID) { count(unsaved.removeValue(forKey: id), -1) }
 
   /// The ledgers up to this one are deleted.
   mutating func trim(throughLedger ledger: Int64) { aborted.trim(throughLedger: ledger) }
@@ -195,7 +213,8 @@ struct TransactionBuffer: Equatable, Sendable {
   /// Computes what follows from the parts.
   private mutating func index() {
     (holders, holdersByEpoch) = ([], [:])
-    partBytes = (Array(open.values) + unsaved.values).reduce(0) { $0 + $1.bytes }
+    (partBytes, partMessages) = (Holdings(), Holdings())
+    for part in Array(open.values) + unsaved.values { count(part, 1) }
     let holding: [(Position, TransactionID, Int)] = open.compactMap { id, part in
       part.firstMessage.map { ($0.position, id, part.epoch) }
     }

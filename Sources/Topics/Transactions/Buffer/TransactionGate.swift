@@ -1,4 +1,6 @@
+import Bytes
 import Catalog
+import EventLoops
 import PulsarWire
 import TopicLog
 import Transactions
@@ -13,7 +15,6 @@ struct TransactionGate: Sendable {
     var isServing: Bool = true
     var hasQuorum: Bool = false
     var isSynchronous: Bool = false
-    var isTerminated: Bool = false
     var nowMs: Int64 = 0
   }
 
@@ -36,6 +37,9 @@ struct TransactionGate: Sendable {
     var entries: Int = 0
     /// Begins and markers.
     var controls: Int = 0
+    var bytes: Int = 0
+    /// Set by a begin, until which the buffer does not know it.
+    var role: Name?
   }
 
   /// Streams that have waited so long may exceed their limit by a step: the markers that would make room may be behind
@@ -45,6 +49,8 @@ struct TransactionGate: Sendable {
 
   private var flights: [TransactionID: Flight] = [:]
   private var bytesInFlight: Int = 0
+  /// Not stored: after a load, the coordinator repeats the enrolment.
+  private var reaches: [TransactionID: TransactionReach] = [:]
   private var streamWait: (sinceMs: Int64, excessBytes: Int)?
 
   var isIdle: Bool { flights.isEmpty }
@@ -58,16 +64,19 @@ struct TransactionGate: Sendable {
   private mutating func count(_ entry: TransactionEntry, _ step: Int) {
     guard !entry.isVoid else { return }
     var flight: Flight = flights[entry.id] ?? Flight()
+    bytesInFlight -= flight.bytes
     switch entry.content {
     case .messages: flight.entries += step
     case .record(.intent(let intent)):
       flight.entries += step
-      bytesInFlight += step * OpenPart.bytes(of: intent)
-    case .record(.begin):
+      flight.bytes += step * OpenPart.bytes(of: intent)
+    case .record(.begin(let begin)):
       flight.controls += step
-      bytesInFlight += step * 192
+      flight.bytes += step * 192
+      flight.role = Name(begin.role)
     case .record(.marker): flight.controls += step
     }
+    bytesInFlight += flight.bytes
     flights[entry.id] = flight.entries == 0 && flight.controls == 0 ? nil : flight
   }
 
@@ -81,7 +90,7 @@ struct TransactionGate: Sendable {
     let isBusy: Bool = flights[id]?.controls ?? 0 > 0
     switch order {
     case .resolve(_, let outcome): return .resolve(outcome)
-    case .enrol(_, let role, let openedAtMs, let deadlineMs, let epoch, let isAtomic):
+    case .enrol(_, let role, let openedAtMs, let deadlineMs, let epoch, let isAtomic, _):
       if isBusy { return .wait }
       if isAtomic, let reply: ParticipantReply = Self.obstacle(to: epoch, standing) { return .reply(reply) }
       let part: OpenPart? = buffer.open[id]
@@ -92,7 +101,9 @@ struct TransactionGate: Sendable {
       guard part == nil, !buffer.aborted.contains(id) else {
         return .reply(.refused(Self.ended(id)))
       }
-      if let reason: String = enrolmentRefusal(buffer, standing) ?? refusal(isAtomic) {
+      if let reason: String = buffer.aborted.refusal(atPercent: 100) ?? roomRefusal(for: role, buffer, adding: 0)
+        ?? refusal(isAtomic)
+      {
         return .reply(.refused(TransactionError(.notAllowed, reason)))
       }
       let begin: TransactionRecord.Begin = TransactionRecord.Begin(
@@ -111,8 +122,8 @@ struct TransactionGate: Sendable {
       if let marker: OpenPart.Marker = part.marker, marker.origin == nil, !part.isAtomic || marker.epoch >= epoch {
         return needsQuorum ? .awaitQuorum(marker.place.position) : .reply(.held)
       }
-      // No marker can be stored, or none would count. The coordinator has the outcome, and tells it again after a crash.
-      if standing.isTerminated || part.marker?.epoch ?? -1 >= standing.epoch {
+      // No further marker would count. The coordinator has the outcome, and tells it again after a crash.
+      if part.marker?.epoch ?? -1 >= standing.epoch {
         return isImmediate ? .resolve(outcome) : .reply(.held)
       }
       let marker: TransactionRecord.Marker = TransactionRecord.Marker(
@@ -128,19 +139,47 @@ struct TransactionGate: Sendable {
     return standing.isServing ? nil : .retry(reason: "the namespace is failing over")
   }
 
-  private func enrolmentRefusal(_ buffer: TransactionBuffer, _ standing: Standing) -> String? {
-    if standing.isTerminated { return "The topic is terminated" }
-    return buffer.aborted.refusal(atPercent: 100) ?? roomRefusal(buffer, adding: 0)
-  }
-
-  private func roomRefusal(_ buffer: TransactionBuffer, adding bytes: Int) -> String? {
-    guard buffer.openBytes + bytesInFlight + bytes >= TransactionLimits.openBytesPerTopic else { return nil }
+  private func roomRefusal(for role: String, _ buffer: TransactionBuffer, adding bytes: Int) -> String? {
+    func held(by role: Name) -> Int {
+      flights.reduce(buffer.openBytes(of: role) + bytes) { sum, flight in
+        sum + (flight.value.role ?? buffer.open[flight.key]?.role == role ? flight.value.bytes : 0)
+      }
+    }
+    let share: FairShare = FairShare(common: TransactionLimits.openBytesPerTopic)
+    if share.admits(holding: held(by: Name(role)), of: buffer.openBytes + bytesInFlight + bytes) { return nil }
     return "The topic's open transactions have reached their limit of \(TransactionLimits.openBytesPerTopic) bytes: "
       + "use fewer or smaller transactions"
   }
 
   private static func ended(_ id: TransactionID) -> TransactionError {
     TransactionError(.invalidStatus, "Transaction \(id) has ended")
+  }
+
+  // MARK: Shared credentials
+
+  /// Orders can overtake each other, so a reach only grows.
+  mutating func enrolled(by order: ParticipantOrder) {
+    guard case .enrol(let id, let role, _, _, _, _, let reach) = order, !role.isEmpty else { return }
+    if let reach {
+      reaches[id, default: reach].formUnion(reach)
+    } else if lacksReach(of: id) {
+      reaches[id] = TransactionReach([])
+    }
+  }
+
+  mutating func forgetReach(of id: TransactionID) { reaches[id] = nil }
+
+  func lacksReach(of id: TransactionID) -> Bool { reaches[id] == nil }
+
+  /// Two regions' roles of one name are the same only in the namespaces that share credentials.
+  func requireReach(of id: TransactionID, within shared: Set<NamespaceName>) throws {
+    guard let reach: TransactionReach = reaches[id] else {
+      throw BrokerError.notReady("The topic is waiting for the coordinator of transaction \(id): try again")
+    }
+    guard reach.isWithin(shared) else {
+      throw TransactionError(
+        .notAllowed, "Transaction \(id) uses namespaces in which this shared credential is not valid")
+    }
   }
 
   // MARK: Messages and intents
@@ -167,12 +206,11 @@ struct TransactionGate: Sendable {
     guard standing.nowMs < begin.deadlineMs || ageMs < begin.deadlineMs &- begin.openedAtMs else {
       throw TransactionError(.invalidStatus, "Transaction \(id) has timed out")
     }
-    if standing.isTerminated { throw refuse("The topic is terminated") }
     if part.isAtomic, !standing.isServing { throw BrokerError.notReady("The namespace is failing over") }
     if !part.isAtomic && standing.hasQuorum || begin.isSynchronous && !standing.isSynchronous {
       throw refuse("The replication quorum has changed since transaction \(id) began: abort it, and open another")
     }
-    if let bytes, let reason: String = roomRefusal(buffer, adding: bytes) { throw refuse(reason) }
+    if let bytes, let reason: String = roomRefusal(for: role, buffer, adding: bytes) { throw refuse(reason) }
     return begin
   }
 

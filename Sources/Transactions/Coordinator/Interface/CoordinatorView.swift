@@ -63,6 +63,8 @@ package struct CoordinatorView: Codable, Hashable, Sendable {
   package var open: [Open] = []
   package var undecided: [Undecided] = []
   package var void: [VoidTransaction] = []
+  /// About when each namespace was last used in one transaction with another. Nil if none was.
+  package var crossedAtMs: [String: Int64]?
 
   package init(number: Int) { self.number = number }
 }

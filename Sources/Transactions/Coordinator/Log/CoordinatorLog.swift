@@ -43,6 +43,10 @@ package enum CoordinatorLog {
 
 private let outcomes: [TransactionOutcome] = [.committed, .aborted, .void]
 private let causes: [VoidTransaction.Cause] = [.failover, .lost, .operator]
+/// Release 0.3.0 refuses unknown kinds of records, but ignores topics that join an unknown transaction. Later kinds are
+/// therefore written as `joined` records of these IDs, which no coordinator issues, with their value as the epoch.
+private let ownersID: TransactionID = TransactionID(coordinator: 127, number: 1)
+private let crossedID: TransactionID = TransactionID(coordinator: 127, number: 2)
 
 private struct RecordWriter {
   var bytes: [UInt8] = []
@@ -107,6 +111,10 @@ private struct RecordWriter {
       put(void.topics)
       put(signed: void.topicCount)
       put(signed: void.messages)
+    case .owners(let owners):
+      write(.joined(TransactionKey(ownersID), epoch: owners.rawValue, isAtomic: false, topics: []))
+    case .crossed(let namespace, let atMs):
+      write(.joined(TransactionKey(crossedID, in: namespace), epoch: Int(atMs), isAtomic: false, topics: []))
     }
   }
 
@@ -158,7 +166,7 @@ private struct RecordReader {
     switch try number() {
     case 1: return .reserved(try number())
     case 2: return try .opened(key(), TransactionTerms(role: text(), openedAtMs: time(), deadlineMs: time()))
-    case 3: return try .joined(key(), epoch: integer(), isAtomic: flag(), topics: topics())
+    case 3: return try joined()
     case 4: return try .left(key(), topic())
     case 5: return try .delegated(id(), namespace(text()), region: text(), epoch: integer())
     case 6: return .adopted(try key())
@@ -186,6 +194,14 @@ private struct RecordReader {
       return .opened(opened, terms)
     default: throw damaged("kind of record")
     }
+  }
+
+  private mutating func joined() throws(Failure) -> CoordinatorRecord {
+    let record: CoordinatorRecord = try .joined(key(), epoch: integer(), isAtomic: flag(), topics: topics())
+    guard case .joined(let key, let value, false, []) = record else { return record }
+    if key == TransactionKey(ownersID) { return .owners(OutcomeOwners(rawValue: value)) }
+    if key.id == crossedID, let namespace = key.namespace { return .crossed(namespace, atMs: Int64(value)) }
+    return record
   }
 
   private func damaged(_ what: String) -> Failure {

@@ -26,6 +26,10 @@ package enum CoordinatorRecord: Hashable, Sendable {
   /// Outcomes up to this low half, among the IDs with its tag, may have been dropped.
   case forgot(UInt64)
   case voided(VoidTransaction)
+  /// Whom the outcomes in the following records count against.
+  case owners(OutcomeOwners)
+  /// A transaction has used this namespace together with another.
+  case crossed(NamespaceName, atMs: Int64)
 }
 
 /// A whole transaction of this coordinator, or what one namespace has of a transaction. Namespaces fail over separately,

@@ -19,7 +19,7 @@ enum Admission {
       if own[key] == nil {
         let hasEnded: Bool = journal.outcomes.applying(to: TransactionKey(id, in: namespace)) != nil
         if hasEnded || terms.deadlineMs <= moment.nowMs { return ended }
-        if let message = own.exceededLimit(role: terms.role) { return refused(.notAllowed, message) }
+        if let message = own.makeRoom(for: terms, in: &journal) { return refused(.notAllowed, message) }
         own.begin(key, terms, in: &journal)
       }
       guard let known = own[key], known.terms.role == terms.role, known.terms.timeoutMs == terms.timeoutMs,
@@ -31,7 +31,9 @@ enum Admission {
       return isKnown ? ended : refused(.notFound, "transaction \(id) is not open in region \(moment.region)")
     }
     if let refusal = request.refusal(by: transaction) { return refusal }
-    if request.hasJoined, topics.allSatisfy({ transaction.isEnrolled($0) == true }) { return .added }
+    if request.hasJoined, transaction.isReachKnown, topics.allSatisfy({ transaction.isEnrolled($0) == true }) {
+      return .added
+    }
     if request.hasJoined, let error = transaction.lastRefusal,
       topics.contains(where: { transaction.isEnrolled($0) == nil })
     {
@@ -46,6 +48,14 @@ enum Admission {
 
     let groups: [(key: NamespaceName, value: [TopicName])] = Dictionary(grouping: Set(topics).sorted(), by: \.namespace)
       .sorted { $0.key < $1.key }
+    let namespaces: [NamespaceName] = Set(transaction.namespaces + groups.map(\.key)).sorted()
+    let crosses: Bool = namespaces.count > max(1, transaction.namespaces.count)
+    if crosses, let strict = namespaces.first(where: { moment.standing($0).refusesOtherNamespaces }) {
+      return refused(
+        .notAllowed,
+        "transaction \(id) cannot use \(strict) together with another namespace, because of its policy "
+          + "singleNamespaceTransactions; abort it, and use one transaction for each namespace")
+    }
     var home: String? = transaction.delegation?.region ?? (transaction.shares.isEmpty ? nil : moment.region)
     for (namespace, _) in groups where transaction.share(in: namespace) == nil {
       let standing: NamespaceStanding = moment.standing(namespace)
@@ -65,6 +75,7 @@ enum Admission {
       }
       home = region
     }
+    if crosses { journal.noteCrossing(of: namespaces, nowMs: moment.nowMs) }
     if let home, home != moment.region {
       return delegate(&request, transaction, groups, to: home, at: moment, own: &own, in: &journal)
     }

@@ -29,10 +29,16 @@ struct Attempt: Sendable {
 
 /// What the parts of a coordinator share: the outcomes, and the way out, on which an action waits for its records.
 struct CoordinatorJournal: Sendable {
+  /// A busy namespace's crossings are logged this often.
+  private static let crossingIntervalMs: Int64 = 3_600_000
+
   private(set) var outcomes: OutcomeStore
+  /// About when each namespace was last used in one transaction with another.
+  private(set) var crossings: [NamespaceName: Int64] = [:]
   private(set) var void: [VoidTransaction] = []
   var counters: CoordinatorView.Counters = CoordinatorView.Counters()
 
+  private let region: String
   private let maximumVoid: Int
   private var actions: [CoordinatorAction] = []
   private var written: UInt64 = 0
@@ -47,7 +53,7 @@ struct CoordinatorJournal: Sendable {
 
   init(_ settings: CoordinatorSettings) {
     outcomes = OutcomeStore(maximumRuns: settings.maximumOutcomeRanges)
-    maximumVoid = settings.maximumVoid
+    (region, maximumVoid) = (settings.region, settings.maximumVoid)
   }
 
   mutating func apply(_ record: CoordinatorRecord) {
@@ -61,9 +67,41 @@ struct CoordinatorJournal: Sendable {
     case .voided(let transaction):
       void.removeAll { $0.id == transaction.id && $0.namespace == transaction.namespace }
       void.append(transaction)
-      if void.count > maximumVoid { void.removeFirst() }
+      if void.count > maximumVoid { dropVoid() }
+    case .owners(let owners): outcomes.owners = owners
+    case .crossed(let namespace, let atMs): crossings[namespace] = atMs
     default: break
     }
+  }
+
+  /// Drops the oldest of the namespace that has the most.
+  private mutating func dropVoid() {
+    let counts: [NamespaceName: Int] = void.reduce(into: [:]) { $0[$1.namespace, default: 0] += 1 }
+    let most: Int? = counts.values.max()
+    if let index = void.firstIndex(where: { counts[$0.namespace] == most }) { void.remove(at: index) }
+  }
+
+  mutating func noteCrossing(of namespaces: [NamespaceName], nowMs: Int64) {
+    for namespace in namespaces where crossings[namespace] ?? .min <= nowMs - Self.crossingIntervalMs {
+      log(.crossed(namespace, atMs: nowMs), gating: nil)
+    }
+  }
+
+  /// Logs a record of a transaction, whose outcome counts against its role.
+  mutating func log(_ record: CoordinatorRecord, gating id: TransactionID?, for transaction: OwnTransaction) {
+    let hasOutcome: Bool =
+      switch record {
+      case .ended, .effective: true
+      case .decided(_, let decision, _): decision.isFinal
+      default: false
+      }
+    if hasOutcome, transaction.key.namespace == nil {
+      let terms: TransactionTerms = transaction.terms
+      let owners: OutcomeOwners = OutcomeOwners(
+        transaction.shares.isEmpty ? terms.ownerWithoutGrant(in: region) : terms.role)
+      if owners != outcomes.owners { log(.owners(owners), gating: nil) }
+    }
+    log(record, gating: id)
   }
 
   /// Later actions for `id` wait until the record is durable. Returns the record's number.
@@ -119,6 +157,10 @@ struct CoordinatorJournal: Sendable {
   }
 
   mutating func expireOutcomes(beforeMs: Int64) { outcomes.expire(beforeMs: beforeMs) }
+
+  mutating func expireCrossings(nowMs: Int64) {
+    crossings = crossings.filter { $0.value > nowMs - TransactionLimits.crossingMemoryMs }
+  }
 }
 
 extension NamespaceStanding {

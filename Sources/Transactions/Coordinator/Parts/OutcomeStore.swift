@@ -18,11 +18,12 @@ struct OutcomeStore: Sendable {
     init(_ key: TransactionKey) { (tag, namespace) = (TransactionNumbers.tag(of: key.id.number), key.namespace) }
   }
 
-  private struct Run {
+  private struct Run: Hashable {
     var first: UInt64
     var last: UInt64
     var outcome: TransactionOutcome
     var atMs: Int64
+    var owners: OutcomeOwners
   }
 
   /// Each kind has its own limit. Any client can cause denials, and any peer void outcomes, so neither may displace the rest.
@@ -52,6 +53,8 @@ struct OutcomeStore: Sendable {
   private var forgotten: [UInt64: UInt64] = [:]
   private let maximumRuns: Int
   private var tally: Tally = Tally()
+  /// Whom the next outcomes of whole transactions count against. Those of one namespace count against the namespace.
+  var owners: OutcomeOwners = .unknown
 
   init(maximumRuns: Int) { self.maximumRuns = maximumRuns }
 
@@ -86,7 +89,9 @@ struct OutcomeStore: Sendable {
   }
 
   mutating func insert(_ key: TransactionKey, following: UInt64 = 0, _ outcome: TransactionOutcome, atMs: Int64) {
-    let run: Run = Run(first: key.id.number, last: key.id.number + following, outcome: outcome, atMs: atMs)
+    let run: Run = Run(
+      first: key.id.number, last: key.id.number + following, outcome: outcome, atMs: atMs,
+      owners: key.namespace.map { OutcomeOwners($0.description) } ?? owners)
     let scope: Scope = Scope(key)
     Self.insert(run, into: &runs[scope, default: []], of: scope, tally: &tally)
     // Splitting a run adds one of another kind.
@@ -109,15 +114,28 @@ struct OutcomeStore: Sendable {
       }
     }
     all.sort { $0.key < $1.key }
-    return forgotten.values.sorted().map { .forgot($0) }
-      + all.map { .ended($0.key, following: $0.run.last - $0.run.first, $0.run.outcome, atMs: $0.run.atMs) }
+    var records: [CoordinatorRecord] = forgotten.values.sorted().map { .forgot($0) }
+    var stated: OutcomeOwners?
+    for (key, run) in all {
+      if key.namespace == nil, run.owners != stated {
+        stated = run.owners
+        records.append(.owners(run.owners))
+      }
+      records.append(.ended(key, following: run.last - run.first, run.outcome, atMs: run.atMs))
+    }
+    return records + [.owners(owners)]
   }
 
-  /// Drops the oldest quarter.
+  /// Drops a quarter: the oldest runs of the owners that have the most. A run stays while any of its owners has few newer ones.
   private mutating func shrink(_ kind: Kind) {
-    let ages: [(Int64, UInt64)] = runs.values.joined().filter { Kind($0) == kind }.map { ($0.atMs, $0.first) }
-    let limit: (Int64, UInt64) = ages.sorted(by: <)[ages.count / 4]
-    drop { _, run in Kind(run) == kind && (run.atMs, run.first) <= limit }
+    let newestFirst: [Run] = runs.values.joined().filter { Kind($0) == kind }.sorted {
+      ($0.atMs, $0.first, $0.owners.rawValue) > ($1.atMs, $1.first, $1.owners.rawValue)
+    }
+    var counts: [Int] = Array(repeating: 0, count: Int.bitWidth)
+    let ranks: [Int] = newestFirst.map { $0.owners.count(in: &counts) }
+    let order: [Int] = ranks.indices.sorted { (ranks[$0], $0) > (ranks[$1], $1) }
+    let dropped: Set<Run> = Set(order.prefix(order.count / 4 + 1).map { newestFirst[$0] })
+    drop { _, run in dropped.contains(run) }
   }
 
   private mutating func drop(where isDropped: (Scope, Run) -> Bool) {
@@ -142,12 +160,15 @@ struct OutcomeStore: Sendable {
       if old.outcome == run.outcome {
         (merged.first, merged.last) = (min(merged.first, old.first), max(merged.last, old.last))
         merged.atMs = max(merged.atMs, old.atMs)
+        merged.owners.formUnion(old.owners)
         continue
       }
       if old.first < run.first {
-        before = Run(first: old.first, last: run.first - 1, outcome: old.outcome, atMs: old.atMs)
+        before = Run(first: old.first, last: run.first - 1, outcome: old.outcome, atMs: old.atMs, owners: old.owners)
       }
-      if old.last > run.last { after = Run(first: run.last + 1, last: old.last, outcome: old.outcome, atMs: old.atMs) }
+      if old.last > run.last {
+        after = Run(first: run.last + 1, last: old.last, outcome: old.outcome, atMs: old.atMs, owners: old.owners)
+      }
     }
     let replacement: [Run] = [before, merged, after].compactMap { $0 }
     list.replaceSubrange(start..<end, with: replacement)

@@ -57,6 +57,19 @@ struct OwnTransaction: Sendable {
 
   var topics: [TopicName] { shares.flatMap { $0.members.map(\.topic) } }
   var memberCount: Int { shares.reduce(0) { $0 + $1.members.count } }
+  var namespaces: [NamespaceName] { shares.map(\.namespace) + (delegation?.epochs.keys.sorted() ?? []) }
+  /// Whether it is open, and an abort would discard nothing.
+  var isEmpty: Bool {
+    key.namespace == nil && shares.isEmpty && delegation == nil && wish == nil && decision == nil && !isFinished
+  }
+  /// Whether every topic knows all of its namespaces.
+  var isReachKnown: Bool {
+    shares.count < 2 || terms.role.isEmpty || shares.allSatisfy { $0.members.allSatisfy { $0.destinations != nil } }
+  }
+  /// Nil if no credential could be refused because of it.
+  private var reach: TransactionReach? {
+    shares.count < 2 || terms.role.isEmpty ? nil : TransactionReach(shares.lazy.map(\.namespace))
+  }
   /// The records of an adoption or a verdict count only together.
   var isHalfWritten: Bool { key.namespace != nil && !isAdopted && decision == nil }
 
@@ -65,6 +78,18 @@ struct OwnTransaction: Sendable {
   /// Nil if the topic is no participant.
   func isEnrolled(_ topic: TopicName) -> Bool? {
     locate(topic).map { shares[$0.share].members[$0.member].destinations != nil }
+  }
+
+  /// The order that tells an enrolled topic the namespaces again, while entries can be added.
+  func reminder(for topic: TopicName) -> ParticipantOrder? {
+    guard decision == nil, isEnrolled(topic) == true else { return nil }
+    return share(in: topic.namespace).map(enrolment)
+  }
+
+  private func enrolment(in share: Share) -> ParticipantOrder {
+    .enrol(
+      key.id, role: terms.role, openedAtMs: terms.openedAtMs, deadlineMs: terms.deadlineMs, epoch: share.epoch,
+      isAtomic: share.isAtomic, reach: reach)
   }
 
   // MARK: Records
@@ -101,11 +126,19 @@ struct OwnTransaction: Sendable {
 
   mutating func log(_ record: CoordinatorRecord, in journal: inout CoordinatorJournal) {
     apply(record, isReplay: false)
-    journal.log(record, gating: key.id)
+    journal.log(record, gating: key.id, for: self)
   }
 
   mutating func join(_ topics: [TopicName], epoch: Int, isAtomic: Bool, in journal: inout CoordinatorJournal) {
+    let before: TransactionReach? = reach
     for record in joining(topics, epoch: epoch, isAtomic: isAtomic) { log(record, in: &journal) }
+    guard reach != before else { return }
+    // The topics learn of the new namespace by enrolling again.
+    for share in shares.indices {
+      for index in shares[share].members.indices where shares[share].members[index].destinations != nil {
+        (shares[share].members[index].destinations, shares[share].members[index].isRecovered) = (nil, true)
+      }
+    }
   }
 
   var checkpoint: [CoordinatorRecord] {
@@ -228,10 +261,7 @@ struct OwnTransaction: Sendable {
           continue
         }
         isReady = false
-        let order: ParticipantOrder = .enrol(
-          key.id, role: terms.role, openedAtMs: terms.openedAtMs, deadlineMs: terms.deadlineMs,
-          epoch: shares[share].epoch, isAtomic: shares[share].isAtomic)
-        send(order, share, index, at: moment, in: &journal)
+        send(enrolment(in: shares[share]), share, index, at: moment, in: &journal)
       }
     }
     guard isReady else { return }
@@ -316,7 +346,7 @@ struct OwnTransaction: Sendable {
     if key.namespace == nil || (isAdopted && decision?.isFinal == false) {
       if outcome == .committed { journal.counters.committed += 1 } else { journal.counters.aborted += 1 }
     }
-    if effective == nil { journal.log(.ended(key, following: 0, outcome, atMs: moment.nowMs), gating: nil) }
+    if effective == nil { journal.log(.ended(key, following: 0, outcome, atMs: moment.nowMs), gating: nil, for: self) }
     journal.log(.finished(key), gating: nil)
     isFinished = true
     journal.touch(key.id)

@@ -6,12 +6,13 @@ struct OwnTransactions: Sendable {
   private let settings: CoordinatorSettings
   /// An ID has more than one only after a failover.
   private var transactions: [TransactionID: [OwnTransaction]] = [:]
-  private var countsByRole: [String: Int] = [:]
+  private var quota: TransactionQuota
   private(set) var numbers: TransactionNumbers
   private var reservationRecord: UInt64 = 0
 
   init(_ settings: CoordinatorSettings) {
     self.settings = settings
+    quota = TransactionQuota(settings)
     numbers = TransactionNumbers(tag: settings.tag)
   }
 
@@ -46,7 +47,7 @@ struct OwnTransactions: Sendable {
     case .joined(let key, _, _, _), .left(let key, _), .adopted(let key), .counted(let key, _, _),
       .decided(let key, _, _), .effective(let key, _, _), .finished(let key):
       update(key) { $0.apply(record, isReplay: true) }
-    case .ended, .forgot, .voided: break
+    case .ended, .forgot, .voided, .owners, .crossed: break
     }
   }
 
@@ -61,7 +62,9 @@ struct OwnTransactions: Sendable {
     guard timeoutMs >= 0, timeoutMs <= settings.maximumTimeoutMs, !overflows else {
       return refuse("a transaction's timeout must be 0 to \(settings.maximumTimeoutMs) ms (got \(timeoutMs))")
     }
-    if let message = exceededLimit(role: caller.role) {
+    var terms: TransactionTerms = TransactionTerms(role: caller.role, openedAtMs: nowMs, deadlineMs: deadlineMs)
+    if !caller.role.isEmpty { terms.issuer = caller.issuer ?? settings.region }
+    if let message = makeRoom(for: terms, in: &journal) {
       journal.counters.refused += 1
       return refuse(message)
     }
@@ -70,20 +73,19 @@ struct OwnTransactions: Sendable {
     }
     if let reservation { reservationRecord = journal.log(.reserved(reservation), gating: nil) }
     let id: TransactionID = TransactionID(coordinator: UInt64(settings.number), number: number)
-    var terms: TransactionTerms = TransactionTerms(role: caller.role, openedAtMs: nowMs, deadlineMs: deadlineMs)
-    if !caller.role.isEmpty { terms.issuer = caller.issuer ?? settings.region }
     begin(TransactionKey(id), terms, in: &journal)
     journal.counters.opened += 1
     journal.emit(.answer(request, .done(id)), afterRecord: reservationRecord)
   }
 
-  func exceededLimit(role: String) -> String? {
-    if transactions.count >= settings.maximumOpen {
-      return "transaction coordinator \(settings.number) has \(settings.maximumOpen) open transactions; end some first"
+  /// Returns why there is no room for another transaction; nil if there is.
+  mutating func makeRoom(for terms: TransactionTerms, in journal: inout CoordinatorJournal) -> String? {
+    switch quota.verdict(on: terms) {
+    case .admitted: break
+    case .displaces(let id): update(TransactionKey(id)) { $0.wish(commits: false, in: &journal) }
+    case .refused(let message): return message
     }
-    guard countsByRole[role] ?? 0 >= settings.maximumOpenPerRole else { return nil }
-    return "the role '\(role)' has \(settings.maximumOpenPerRole) open transactions in coordinator \(settings.number); "
-      + "end some first"
+    return nil
   }
 
   mutating func begin(_ key: TransactionKey, _ terms: TransactionTerms, in journal: inout CoordinatorJournal) {
@@ -117,11 +119,14 @@ struct OwnTransactions: Sendable {
 
   mutating func update(_ key: TransactionKey, _ change: (inout OwnTransaction) -> Void) {
     guard let index = transactions[key.id]?.firstIndex(where: { $0.key == key }) else { return }
+    let wasEmpty: Bool? = transactions[key.id]?[index].isEmpty
     change(&transactions[key.id, default: []][index])
-    guard transactions[key.id]?[index].isFinished == true, let role = transactions[key.id]?.remove(at: index).terms.role
-    else { return }
+    guard let changed: OwnTransaction = transactions[key.id]?[index] else { return }
+    if changed.isEmpty != wasEmpty { quota.note(key.id, changed.terms, isEmpty: changed.isEmpty) }
+    guard changed.isFinished else { return }
+    transactions[key.id]?.remove(at: index)
     if transactions[key.id]?.isEmpty == true { transactions[key.id] = nil }
-    countsByRole[role] = countsByRole[role].flatMap { $0 > 1 ? $0 - 1 : nil }
+    quota.count(changed.terms, by: -1)
   }
 
   mutating func updateAll(of id: TransactionID, _ change: (inout OwnTransaction) -> Void) {
@@ -131,6 +136,7 @@ struct OwnTransactions: Sendable {
 
   private mutating func insert(_ transaction: OwnTransaction) {
     transactions[transaction.key.id, default: []].append(transaction)
-    countsByRole[transaction.terms.role, default: 0] += 1
+    quota.count(transaction.terms, by: 1)
+    if transaction.isEmpty { quota.note(transaction.key.id, transaction.terms, isEmpty: true) }
   }
 }

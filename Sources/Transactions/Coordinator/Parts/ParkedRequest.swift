@@ -70,8 +70,7 @@ struct ParkedRequest: Sendable {
   var isFromRegion: Bool { if case .region = source { true } else { false } }
 
   func refusal(by transaction: OwnTransaction) -> RegionAnswer? {
-    let namespaces: [NamespaceName] =
-      transaction.shares.map(\.namespace) + (transaction.delegation?.epochs.keys.sorted() ?? [])
+    let namespaces: [NamespaceName] = transaction.namespaces
     guard caller.mayUse(transactionOf: transaction.terms.role, in: namespaces) else {
       return .refused(TransactionError(.notAllowed, "transaction \(id) does not belong to the role '\(caller.role)'"))
     }

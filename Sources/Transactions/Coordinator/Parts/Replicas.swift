@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import PulsarWire
 
 /// The reported parts of transactions of other regions and earlier epochs. It carries out what ``ReplicaRules`` decide.
@@ -40,7 +41,7 @@ struct Replicas: Sendable {
 
   private let settings: CoordinatorSettings
   private var replicas: [TransactionID: [NamespaceName: Replica]] = [:]
-  private var partCount: Int = 0
+  private var partCounts: Holdings<NamespaceName> = Holdings()
   private var surveys: NamespaceSurveys = NamespaceSurveys()
   /// The calls of the current event, which its transactions share.
   private var questions: [(addressee: Addressee, ids: [TransactionID])] = []
@@ -74,14 +75,18 @@ struct Replicas: Sendable {
     if replicas[part.id]?[namespace] == nil {
       // The reserve is for commits that can end, so that those that wait for them cannot keep them out.
       let limit: Int = settings.maximumParts * (part.marker != nil && !part.awaitsInputs ? 2 : 1)
-      guard isSurveyed || partCount < limit else { return surveys.invalidate(namespace) }
+      guard isSurveyed || FairShare(common: limit).admits(holding: partCounts[namespace], of: partCounts.total) else {
+        return surveys.invalidate(namespace)
+      }
       replicas[part.id, default: [:]][namespace] = Replica(sinceMs: nowMs, heardAtMs: nowMs)
+      // The plan of a forced failover cannot ask the origin.
+      if replicas[part.id]?.count ?? 0 > 1 { journal.noteCrossing(of: namespaces(of: part.id), nowMs: nowMs) }
     }
     if let old = replicas[part.id]?[namespace]?.parts[part.topic] {
       // Reports may overtake each other.
       guard (part.enteredEpoch, part.marker?.epoch ?? -1) >= (old.enteredEpoch, old.marker?.epoch ?? -1) else { return }
     } else {
-      partCount += 1
+      partCounts[namespace] += 1
     }
     replicas[part.id]?[namespace]?.parts[part.topic] = part
     replicas[part.id]?[namespace]?.heardAtMs = nowMs
@@ -193,7 +198,7 @@ struct Replicas: Sendable {
       for part in rules.parts where ReplicaRules.isReleasable(part) {
         journal.emit(.order(part.topic, .resolve(id, .committed)))
         replicas[id]?[namespace]?.parts[part.topic] = nil
-        partCount -= 1
+        partCounts[namespace] -= 1
       }
       if replicas[id]?[namespace]?.parts.isEmpty == true { remove(id, in: namespace) }
     case .ask(let region, let capacity):
@@ -271,7 +276,7 @@ struct Replicas: Sendable {
   }
 
   private mutating func remove(_ id: TransactionID, in namespace: NamespaceName) {
-    partCount -= replicas[id]?.removeValue(forKey: namespace)?.parts.count ?? 0
+    partCounts[namespace] -= replicas[id]?.removeValue(forKey: namespace)?.parts.count ?? 0
     if replicas[id]?.isEmpty == true { replicas[id] = nil }
   }
 }
