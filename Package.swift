@@ -321,7 +321,10 @@ let targets: [Target] = [
     ] + ground),
   tests(
     "Mesh",
-    ["AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "MeshOperations", "Transport"] + ground
+    [
+      "AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "MeshOperations", "Statistics",
+      "Transport",
+    ] + ground
   ),
   .testTarget(
     name: "FaultTests",

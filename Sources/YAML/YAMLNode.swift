@@ -13,7 +13,7 @@ package struct YAMLNode: Sendable {
   /// Counted from 1, in characters.
   var column: Int
   /// Whether it is a value that stands there without quotes.
-  var isPlain = false
+  package internal(set) var isPlain = false
 
   /// The text of a plain value, whether it is quoted or not.
   package var string: String? {

@@ -12,6 +12,8 @@ package struct YAMLReader {
 
   private let parser: UnsafeMutablePointer<yaml_parser_t>
   private let bytes: [UInt8]
+  /// False if U+FFFD can only come from an escape, which is no sign of a wrong encoding.
+  private let hasUnreadableText: Bool
   private var anchors: [String: YAMLNode] = [:]
   private var depth = 0
 
@@ -23,7 +25,7 @@ package struct YAMLReader {
     guard yaml_parser_initialize(parser) == 1 else { throw YAMLError(line: 1, column: 1, "out of memory") }
     defer { yaml_parser_delete(parser) }
     // The parser reads out of these bytes as it goes.
-    let bytes = Array(text.utf8)
+    let bytes = SurrogateEscapes.joined(inJSON: Array(text.utf8))
     var reader = YAMLReader(parser: parser, bytes: bytes)
     let result = bytes.withUnsafeBufferPointer { bytes -> Result<YAMLNode?, YAMLError> in
       yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
@@ -36,6 +38,7 @@ package struct YAMLReader {
   private init(parser: UnsafeMutablePointer<yaml_parser_t>, bytes: [UInt8]) {
     self.parser = parser
     self.bytes = bytes
+    hasUnreadableText = String(decoding: bytes, as: UTF8.self).unicodeScalars.contains("\u{FFFD}")
   }
 
   private mutating func document() throws(YAMLError) -> YAMLNode? {
@@ -152,7 +155,7 @@ package struct YAMLReader {
       let scalar = event.data.scalar
       let text = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
       do throws(InputError) {
-        try TextFile.checkReadable(text)
+        if hasUnreadableText { try TextFile.checkReadable(text) }
       } catch {
         throw YAMLError(line: place.line, column: place.column, error.problem)
       }

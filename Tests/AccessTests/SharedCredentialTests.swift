@@ -104,6 +104,15 @@ import Transport
     #expect(throws: PolicyError.self) { try GuestIssuers.validate(SharedIssuer(current: secret)) }
   }
 
+  @Test func onlyAKnownIssuerIsExtendedToANamespace() throws {
+    let record = SharedIssuer(current: issued)
+    let issuers = GuestIssuers([other: ["us": record]])
+    let chain = try #require(try certificate("shop").guestChain)
+    #expect(
+      try issuers.extended(to: shared, with: ["us": record])?.match(chain: chain).scope.namespaces == [other, shared])
+    #expect(issuers.extended(to: shared, with: ["eu": record]) == nil)
+  }
+
   @Test func authoritiesAreNotSharedWithoutTheirRevocations() {
     var large = issued
     large.revocations = [String(repeating: "x", count: IssuedCredentials.maximumCertificateBytes)]

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import shutil
 import subprocess
 
 import pulsar
@@ -17,7 +18,7 @@ links:
   - { between: [us, eu], replicationBandwidth: 800mbit }
 shareCredentials: yes
 tenants:
-  acme: { adminRoles: [boss] }
+  acme: { adminRoles: [boss], enforcedResidencyDeny: [ap] }
 namespaces:
   acme/orders:
     deduplication: true
@@ -32,8 +33,24 @@ namespaces:
       dispatchRate: { dispatchThrottlingRateInByte: 10M }
       backlogQuota: { destination_storage: { limitSize: 1G, policy: producer_exception } }
       properties: { team: shop }
+      allowedClusters: [us, eu]
+      enforcedResidencyDeny: [ap]
+    subscriptionGrants: { billing: [shop, clerk] }
+    topicGrants:
+      audit-partition-0: { shop: [consume] }
+    topicPolicies:
+      audit:
+        maxProducers: 2
+        messageTTL: 30d
+        backlogQuota: { message_age: { limitTime: 1h, policy: producer_exception } }
+        dispatchRateBySubscription: { billing: { dispatchThrottlingRateInMsg: 5 } }
+    globalTopicPolicies:
+      audit: { maxMessageSize: 1Mi }
     overrides:
-      us: { policies: { messageTTL: 3d } }
+      us:
+        policies: { messageTTL: 3d }
+        subscriptionGrants: { billing: [shop, intern] }
+        topicPolicies: { audit: { maxProducers: 3 } }
 """
 
 
@@ -60,6 +77,8 @@ def test_one_file_sets_up_secured_sites(tmp_path):
         sites.run("failover", "run", "acme/orders", "--to", "eu", "--yes")
         apply("--dry-run", "--prune")
 
+        us.admin("PUT", f"{ORDERS}/properties", {"": "x", "<<": "\ufffd", "k" * 1100: "\U0001f600"})
+        us.admin("POST", "persistent/acme/orders/audit/permissions/shop", ["produce"])
         us.admin("POST", f"{ORDERS}/permissions/guest", ["consume"])
         assert "remove grant/guest" in apply("--dry-run")
         eventually(lambda: "guest" in eu.admin("GET", f"{ORDERS}/permissions"))
@@ -71,12 +90,58 @@ def test_one_file_sets_up_secured_sites(tmp_path):
         apply("--yes", "--prune")
         for site in (us, eu):
             assert list(site.admin("GET", f"{ORDERS}/permissions")) == ["shop"]
+            stored = site.admin("GET", ORDERS)
+            assert stored["properties"] == {"team": "shop"}
+            assert list(stored["auth_policies"]["destination_auth"]) == ["persistent://acme/orders/audit-partition-0"]
+        assert [site.admin("GET", "persistent/acme/orders/audit/maxProducers") for site in (us, eu)] == [3, 2]
+        apply("--dry-run", "--prune")
         assert us.admin("GET", "/meridian/v1/namespaces/acme/orders/failover")["home"]["region"] == "eu"
+
+
+def apply_to(sites, path, namespaces, *flags, code=0):
+    regions = "regions: { us: {}, europe: { context: eu } }\nlinks: [{ between: [us, europe] }]\n"
+    path.write_text(regions + "tenants: { acme: {} }\nnamespaces: { " + namespaces + " }")
+    return sites.run("mesh", "apply", path, "--yes", "--prune", *flags, code=code)
+
+
+def test_an_unattended_run_does_no_harm(tmp_path):
+    path, pause = tmp_path / "mesh.yaml", "/meridian/v1/replication/pauses?namespace=acme/orders"
+    with Sites(tmp_path) as sites:
+        us, eu = sites.us, sites.eu
+        apply_to(sites, path, "acme/orders: { sendTo: [europe] }, acme/web: { grants: { shop: consume } }")
+        with contextlib.closing(us.client()) as source, contextlib.closing(eu.client()) as target:
+            consumer = target.subscribe("acme/orders/t", "s")
+            us.admin("POST", pause)
+            producer = source.create_producer("acme/orders/t")
+            for n in range(100):
+                producer.send(b"%d" % n)
+            producer.close()
+            us.admin("PUT", "persistent/acme/orders/t/unload")
+
+            moved = "acme/orders: { regions: [europe] }, acme/web: { policies: { residencyDeny: [europe] } }"
+            assert "up to 100 messages of acme/orders to eu" in apply_to(sites, path, moved, code=1)
+            assert us.admin("GET", "namespaces/acme/web/permissions") == {}
+            assert us.admin("GET", "namespaces/acme/web/residencyDeny") == ["eu"]
+
+            us.admin("DELETE", pause)
+            apply_to(sites, path, moved)
+            assert us.admin("GET", f"{ORDERS}/replication") == ["us"]
+            assert [int(consumer.receive(20_000).data()) for _ in range(100)] == list(range(100))
+
+        misspelled = sites.run("namespaces", "set-residency-deny", "acme/web", "--clusters", "EU", "--context", "us")
+        assert "no cluster is named EU" in misspelled
+
+        us.kill()
+        shutil.rmtree(us.directory / "data")
+        us.start("--closed")
+        assert "region us is closed" in apply_to(sites, path, moved, code=1)
+        assert "acme" not in us.admin("GET", "tenants")
 
 
 def test_a_local_mesh(tmp_path):
     mesh = Mesh(tmp_path)
-    text = mesh.topology.read_text().replace("deduplication:", "grants: { shop: consume }, deduplication:")
+    keys = "grants: { shop: consume }, topicPolicies: { own: { replication: [us] } }"
+    text = mesh.topology.read_text().replace("deduplication:", f"{keys}, deduplication:")
     mesh.topology.write_text(text)
 
     def apply(text, *flags, code=0):

@@ -21,6 +21,8 @@ package struct GuestIssuers: Sendable {
     let keys: [TokenKey]
     let trust: ClientTrust?
     var namespaces: Set<NamespaceName> = []
+    /// The lowest of its namespaces, which decides its place among the issuers.
+    var first: NamespaceName?
 
     init(_ credentials: IssuedCredentials, of region: String) throws {
       (self.region, self.credentials) = (region, credentials)
@@ -51,6 +53,20 @@ package struct GuestIssuers: Sendable {
         }
       }
     }
+  }
+
+  /// Adds a namespace's records without visiting the other namespaces. Nil if that would add or reorder issuers.
+  package func extended(to namespace: NamespaceName, with records: [String: SharedIssuer]) -> GuestIssuers? {
+    var extended: GuestIssuers = self
+    for (region, record) in records {
+      for credentials in record.all {
+        guard let index = issuers.firstIndex(where: { $0.region == region && $0.credentials == credentials }),
+          let first = issuers[index].first, first < namespace
+        else { return nil }
+        extended.issuers[index].namespaces.insert(namespace)
+      }
+    }
+    return extended
   }
 
   /// Throws unless a record from another region or from an operator is valid and within the limits.
@@ -127,7 +143,10 @@ package struct GuestIssuers: Sendable {
     if known == nil, let revoked = credentials.revokedTokens {
       revocations[region, default: RevocationList()].formUnion(revoked)
     }
-    if known == nil { issuers.append(try Issuer(credentials, of: region)) }
+    if known == nil {
+      issuers.append(try Issuer(credentials, of: region))
+      issuers[issuers.count - 1].first = namespace
+    }
     issuers[known ?? issuers.count - 1].namespaces.insert(namespace)
   }
 }

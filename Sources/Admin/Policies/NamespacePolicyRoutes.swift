@@ -48,6 +48,9 @@ struct NamespacePolicyRoutes {
         }
         if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
         if endpoint.path == "retention" { return try await services.quotaOrRetentionChanged(in: request.namespace) }
+        if endpoint.path == "residencyDeny" {
+          warning = services.warning(denying: try await policies.policies(for: request.namespace).residencyDeny)
+        }
         if endpoint.path.hasPrefix("offload") {
           warning = try await services.offloadPolicyChanged(in: request.namespace)
         }
@@ -75,7 +78,24 @@ struct NamespacePolicyRoutes {
     }
     registerClusters(&routes, one)
     registerProperties(&routes, one)
+    routes.post("/meridian/v1/namespaces/:tenant/:namespace/unset", needs: .operate) { try await unset($0) }
     PolicySyncRoutes(services: services).register(&routes)
+  }
+
+  /// The key is in the body, because a stored name can be empty or too long for a path.
+  private func unset(_ request: AdminRequest) async throws -> AdminResponse {
+    let text: String = try request.json(String.self, "key")
+    switch PolicySyncKey(text) {
+    case nil, .policy?:
+      throw PolicyError(.badRequest, "Invalid key \(text.shown): expected e.g. grant/ROLE or property/NAME")
+    case let key?:
+      try await services.policies.updateNamespace(request.namespace, services.revocation(request)) {
+        try $0.setShared(key, to: nil, in: services.localCluster)
+      }
+    }
+    var answer: AdminResponse = .noContent
+    answer.audited = text
+    return answer
   }
 
   private func registerClusters(_ routes: inout RouteBuilder, _ one: String) {

@@ -31,9 +31,7 @@ struct ResidencyRoutes {
     routes.set(path, needs: .operate) { request in
       let regions = try request.json([String].self, "list of regions")
       try await policies.setEnforcedResidency(regions, of: request.parameter("tenant"), namespace: scope(request))
-      let unknown = regions.filter { policies.cachedCluster($0) == nil }.joined(separator: ", ")
-      var answer = AdminResponse.noContent(
-        warning: unknown.isEmpty ? nil : "The rule is stored, but no cluster is named \(unknown): check the spelling")
+      var answer = AdminResponse.noContent(warning: services.warning(denying: regions))
       answer.audited = regions.joined(separator: ",")
       return answer
     }
@@ -41,6 +39,15 @@ struct ResidencyRoutes {
       try await policies.setEnforcedResidency([], of: request.parameter("tenant"), namespace: scope(request))
       return .noContent
     }
+  }
+}
+
+extension AdminServices {
+  /// A deny list may name a region that does not exist yet, but a misspelled name denies nothing.
+  func warning(denying regions: [String]) -> String? {
+    let unknown: String = regions.filter { policies.cachedCluster($0) == nil }.joined(separator: ", ")
+    return unknown.isEmpty
+      ? nil : "The rule is stored, but no cluster is named \(unknown.prefix(200)): check the spelling"
   }
 }
 

@@ -8,7 +8,7 @@ struct ApplyReport: Encodable {
     case matches, differs, applied
     /// A region or a link is unreachable, so nobody knows whether the mesh is as the file says.
     case incomplete
-    /// The plan has problems, and was not started.
+    /// The plan has problems, and nothing was changed.
     case refused
     case failed
 
@@ -54,12 +54,22 @@ struct ApplyReport: Encodable {
       ("Not in the file, and never removed:", unmanaged), ("Unreachable:", unreachable),
     ]
     return sections.filter { !$0.lines.isEmpty }.flatMap { [$0.title] + Self.summary(of: $0.lines).map { "  \($0)" } }
-      + findings.flatMap(\.lines)
+      + findingLines
+  }
+
+  /// Each remedy is shown once if there are many findings.
+  private var findingLines: [String] {
+    guard findings.count > 20 else { return findings.flatMap(\.lines) }
+    var seen: Set<String> = []
+    let minor: [String] = findings.filter { $0.severity != .critical }.flatMap(\.lines).filter {
+      seen.insert($0).inserted
+    }
+    return Self.summary(of: minor, above: 0) + findings.filter { $0.severity == .critical }.flatMap(\.lines)
   }
 
   /// In a long list, the lines that differ only in their namespace become one. `--json` has them all.
-  static func summary(of lines: [String]) -> [String] {
-    guard lines.count > 200 else { return lines }
+  static func summary(of lines: [String], above limit: Int = 200) -> [String] {
+    guard lines.count > limit else { return lines }
     let patterns: [[Substring]] = lines.map { line in
       var words: [Substring] = line.split(separator: " ")
       if let index = words.firstIndex(where: { $0.count { $0 == "/" } == 1 }) { words[index] = "/" }
@@ -81,7 +91,7 @@ struct ApplyReport: Encodable {
     case .matches: return ["The regions match the file\(extras). \(made)"]
     case .differs: return ["The regions differ from the file: \(Self.changes(steps)) to make. \(made)"]
     case .applied: return ["\(made) The regions match the file\(extras)."]
-    case .incomplete: return ["not everything is reachable. \(made) Repeat the command when it is."]
+    case .incomplete: return ["not everything is reachable and open. \(made) Repeat the command when it is."]
     case .refused: return ["the plan has problems. \(made)"]
     case .failed:
       return errors + [done.isEmpty ? "No step was completed." : "\(made) Repeat the command to make the rest."]

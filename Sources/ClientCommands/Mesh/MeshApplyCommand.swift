@@ -16,11 +16,17 @@ struct MeshApplyCommand: AsyncParsableCommand {
       never deletes a tenant, a namespace or a topic, and never undoes a failover.
       An interrupted run can be repeated. See docs/guides/join-regions.md.
 
+      Before it ends a replication, it waits up to 30 s for the existing backlog. A
+      namespace that keeps a backlog, or has another problem, does not stop the others.
+
       Exit codes: 0 if the regions match, 2 if --dry-run finds changes to make, and
-      1 after an error or if a region or a link is unreachable.
+      1 after an error, or if a region or a link is unreachable or a region is closed.
 
       Keys under a namespace's `policies`:
-      \(policyList)
+      \(list(SettingsReader.policyKeys))
+
+      Keys under a topic in `topicPolicies` and `globalTopicPolicies`:
+      \(list(SettingsReader.topicPolicyKeys))
 
       Examples:
         meridian mesh apply mesh.yaml --dry-run
@@ -31,13 +37,15 @@ struct MeshApplyCommand: AsyncParsableCommand {
   @Flag(help: "Show the plan without changing anything.") var dryRun: Bool = false
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
   @Flag(help: "Also remove the links, replication, policies and grants that the file lacks.") var prune: Bool = false
+  @Flag(help: "End a replication even if its backlog has not arrived after 30 s. Those messages are never sent.")
+  var allowLoss: Bool = false
   @Flag(help: "Print the result as JSON.") var json: Bool = false
   @Option(help: ArgumentHelp("Apply the file to the local mesh in this directory, not to contexts.", valueName: "dir"))
   var data: PathArgument?
 
-  private static var policyList: String {
+  private static func list(_ keys: [String]) -> String {
     var lines: [String] = []
-    for key in SettingsReader.policyKeys {
+    for key in keys {
       if let last = lines.last, last.count + key.count < 78 {
         lines[lines.count - 1] += " \(key)"
       } else {
@@ -55,7 +63,7 @@ struct MeshApplyCommand: AsyncParsableCommand {
     }
     var report: ApplyReport = ApplyReport(plan)
     say(report.planLines)
-    if !dryRun, !plan.hasProblems, !plan.steps.isEmpty {
+    if !dryRun, !plan.steps.isEmpty {
       let done: NIOLockedValueBox<[String]> = NIOLockedValueBox([])
       do {
         if !yes { try Confirmation.ask(for: "yes", "The plan changes the regions", or: "--yes") }
@@ -83,7 +91,7 @@ struct MeshApplyCommand: AsyncParsableCommand {
       connecting: endpoints, group: MultiThreadedEventLoopGroup.singleton)
     let wanted: Topology = data == nil ? topology : topology.local
     var operation: ApplyOperation = ApplyOperation(try wanted.spec(naming: members.clusterName), in: members)
-    operation.prunes = prune
+    (operation.prunes, operation.allowsLoss) = (prune, allowLoss)
     let plan: ApplyPlan = try await operation.plan()
     return (operation, plan)
   }

@@ -13,6 +13,9 @@ struct MeshExportCommand: AsyncParsableCommand {
       credentials, and no active region. Regions and witnesses that are joined to the
       selected ones are included if they have a context of their name.
 
+      Notes on standard error list the policies that the file omits. Broker settings,
+      revoked tokens and replication pauses are never part of the file.
+
       Example: meridian mesh export --context us > mesh.yaml
       """)
 
@@ -20,14 +23,12 @@ struct MeshExportCommand: AsyncParsableCommand {
 
   func run() async throws {
     ProgressLine.begin("Reading the regions", json: true)
-    let export: MeshExport = try await MeshExport(reading: members())
+    let export: MeshExport = try await MeshExport(reading: members(), parse: TopologyFile.spec)
     print(export.lines)
     for note in export.notes { Output.note("Note: \(note)\n") }
     let differences: [String]
     do {
-      let topology: Topology = try TopologyFile.parse(
-        applying: export.lines.joined(separator: "\n"), file: "the export")
-      differences = try export.differences(from: topology.spec())
+      differences = try export.differences(from: TopologyFile.spec(ofExport: export.lines.joined(separator: "\n")))
     } catch {
       throw CommandFailure(lines: ["a mesh file cannot describe these regions exactly; correct it by hand", "\(error)"])
     }

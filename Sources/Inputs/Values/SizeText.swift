@@ -17,7 +17,7 @@ public enum SizeText {
   private static let units: [String: UInt64] = {
     var units: [String: UInt64] = ["": 0, "b": 0, "byte": 0, "bytes": 0]
     for (index, letter) in "kmgtp".enumerated() {
-      for ending in ["", "b", "ib"] { units["\(letter)\(ending)"] = UInt64(10 * (index + 1)) }
+      for ending in ["", "b", "i", "ib"] { units["\(letter)\(ending)"] = UInt64(10 * (index + 1)) }
     }
     return units
   }()

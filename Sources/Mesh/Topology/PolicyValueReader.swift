@@ -15,7 +15,7 @@ struct PolicyValueReader {
       case .timeToLive, .offloadAge: self = .seconds
       case .minutes: self = .minutes
       case .offloadLag, .lagTarget: self = .milliseconds
-      case .compactionThreshold, .offloadSize: self = .bytes
+      case .compactionThreshold, .offloadSize, .messageSize: self = .bytes
       case .replicationStartTime: self = .instant
       default: self.init(field: key)
       }
@@ -56,12 +56,15 @@ struct PolicyValueReader {
     switch policy.valueType {
     case is Bool.Type: return .bool(try nodes.value(node, key, BooleanText.read))
     case is Int.Type, is Int64.Type:
-      return .integer(try nodes.value(node, key, Unit(policy.facts.verb?.flags, key: key).read))
+      return try nodes.value(node, key) { text throws(InputError) in
+        try number(text, Unit(policy.facts.verb?.flags, key: key), of: key)
+      }
     case is String.Type, is any PolicyWord.Type: return .string(try nodes.value(node, key) { $0 })
     case is [String].Type: return .array(try nodes.words(node, key).map(JSONValue.string))
     case is JSONValue.Type: return try offloadPolicy(node, key)
     case is BandwidthLimit.Type where node.mapping == nil:
       return .object(["bytesPerSecond": .integer(try nodes.value(node, key, RateText.read))])
+    case is NameMap<DispatchRate>.Type: return try subscriptionRates(node, key)
     case is BookieAffinityGroup.Type, is EntryFilters.Type: return try fields(node, of: key, areText: true)
     default: return try fields(node, of: key)
     }
@@ -79,11 +82,30 @@ struct PolicyValueReader {
       }
       let unit: Unit = Unit(field: name)
       fields[name] = try nodes.value(node, name) { text throws(InputError) in
-        guard unit == .count else { return .integer(try unit.read(text)) }
+        guard unit == .count else { return try number(text, unit, of: name) }
         return areText ? .string(text) : try Self.scalar(text)
       }
     }
     return .object(fields)
+  }
+
+  private func number(_ text: String, _ unit: Unit, of key: String) throws(InputError) -> JSONValue {
+    if [.milliseconds, .seconds, .minutes].contains(unit) { nodes.warnings.check(duration: text, of: key) }
+    return .integer(try unit.read(text))
+  }
+
+  private func subscriptionRates(_ node: YAMLNode, _ key: String) throws -> JSONValue {
+    var rates: NameMap<JSONValue> = [:]
+    for (name, node) in try nodes.entries(node, key) {
+      // The route of an empty name would set the rate of the whole topic.
+      guard !name.isEmpty else { throw nodes.fail(node, "a subscription in `\(key)` needs a name") }
+      let given: JSONValue = try fields(node, of: name)
+      do { rates[name] = try DeclaredPolicy.json(DeclaredPolicy.decode(DispatchRate.self, given)) } catch {
+        throw nodes.fail(node, "\(key): \(error)")
+      }
+    }
+    guard !rates.isEmpty else { throw nodes.fail(node, "`\(key)` must list a subscription") }
+    return .object(rates)
   }
 
   private static func scalar(_ text: String) throws(InputError) -> JSONValue {

@@ -11,7 +11,7 @@ extension Topology {
   /// Whether it has keys that only an `ApplyOperation` sets.
   var hasDeclarations: Bool {
     links.contains { !$0.replicationBandwidth.isEmpty }
-      || tenants.contains { !$0.adminRoles.isEmpty || !$0.overrides.isEmpty }
+      || tenants.contains { !$0.adminRoles.isEmpty || !$0.overrides.isEmpty || !$0.enforcedDeny.isEmpty }
       || namespaces.contains { !$0.settings.isEmpty || !$0.overrides.isEmpty }
   }
 
@@ -32,6 +32,7 @@ extension Topology {
     spec.members = members.map {
       MeshSpec.Member(cluster($0.name), isWitness: $0.isWitness, linkURL: $0.linkURL, listener: $0.listener)
     }
+    for member in members { spec.clusterNames[member.name] = cluster(member.name) }
     spec.links = links.map { link in
       let limits: [String: Int64] = Dictionary(link.replicationBandwidth.map { (cluster($0), $1) }) { one, _ in one }
       return MeshSpec.Link(cluster(link.ends[0]), cluster(link.ends[1]), bandwidth: limits)
@@ -42,6 +43,7 @@ extension Topology {
           tenant.overrides[region] ?? TenantInfo(adminRoles: tenant.adminRoles, allowedClusters: tenant.regions)
         info.allowedClusters = Self.unique(info.allowedClusters + [region]).map(cluster)
         spec.tenants[tenant.name, default: [:]][cluster(region)] = info
+        spec.enforcedDeny[tenant.name, default: [:]][cluster(region)] = tenant.enforcedDeny[region]
       }
     }
     spec.namespaces = try namespaces.map { try self.spec(of: $0, naming: cluster) }
@@ -78,7 +80,8 @@ extension Topology {
       copy.destinations = Self.unique(destinations(of: namespace, from: region)).map(cluster)
       copy.reached = Self.unique(regions(of: namespace, reachedFrom: region)).filter { $0 != region }.map(cluster)
       let own: NameMap<JSONValue> = namespace.overrides[region]?.settings ?? [:]
-      (copy.settings, copy.overrides) = (common.merging(own) { $1 }, own.keys.sorted())
+      (copy.settings, copy.overrides) = (common.merging(own) { $1 }, own.keys.distinctNames)
+      copy.sections = namespace.sections.union(namespace.overrides[region]?.sections ?? [])
       // A region that only receives refuses a quorum, but policy sync can bring it one.
       if case .required? = namespace.replicationQuorum, copy.destinations.isEmpty {
         copy.ignored = [NamespaceSetting.quorum]

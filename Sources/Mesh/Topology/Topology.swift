@@ -76,6 +76,8 @@ public struct Topology: Sendable, Equatable {
     var adminRoles: [String] = []
     /// By region, the allowed regions and the admin roles that it has instead.
     var overrides: [String: TenantInfo] = [:]
+    /// By region, the enforced residency rule that the file states.
+    var enforcedDeny: [String: [String]] = [:]
   }
 
   /// A namespace and the regions between which it is replicated.
@@ -110,8 +112,10 @@ public struct Topology: Sendable, Equatable {
     var shareCredentials: Bool?
     /// Whether the file has the key `deduplication`.
     var declaresDeduplication: Bool = false
-    /// Its `policies` and `grants`, by the keys of `NamespaceSetting`.
+    /// Its policies and grants and those of its topics, by the keys of `NamespaceSetting`.
     var settings: NameMap<JSONValue> = [:]
+    /// The sections that the file has, even if they are empty.
+    var sections: Set<SettingSection> = []
     /// By region.
     var overrides: [String: Override] = [:]
 
@@ -125,6 +129,7 @@ public struct Topology: Sendable, Equatable {
   struct Override: Sendable, Equatable {
     var sendTo: [String]?
     var settings: NameMap<JSONValue> = [:]
+    var sections: Set<SettingSection> = []
   }
 
   /// The value of a namespace's `replicationBacklogLimit`.
@@ -171,6 +176,7 @@ public struct Topology: Sendable, Equatable {
   public var adminFrom: String?
   /// The third voter of namespaces with two regions. It has a link to every region.
   public var witness: Region?
+  var unitWarnings: [String] = []
 
   /// The regions, and then the witness.
   package var members: [Region] { regions + [witness].compactMap { $0 } }
@@ -185,9 +191,9 @@ public struct Topology: Sendable, Equatable {
     links.first { Set($0.ends) == [a, b] }
   }
 
-  /// What the file may not have meant: namespaces in regions that no link joins, one sentence each.
+  /// What the file may not have meant: doubtful units, and namespaces in regions that no link joins, one sentence each.
   public var warnings: [String] {
-    var warnings: [String] = []
+    var warnings: [String] = unitWarnings
     for namespace in namespaces where namespace.relay != true {
       for (index, one) in namespace.regions.enumerated() {
         for other in namespace.regions.dropFirst(index + 1) where other != one && link(one, other) == nil {

@@ -35,6 +35,11 @@ public struct TopologyFile {
     try parse(text, file: file, isForApply: true)
   }
 
+  /// Parses what `meridian mesh export` writes, in which regions have their cluster names.
+  package static func spec(ofExport text: String) throws -> MeshSpec {
+    try parse(applying: text, file: "the export").spec()
+  }
+
   private static func parse(_ text: String, file: String, isForApply: Bool, rules: SettingsRules? = nil) throws
     -> Topology
   {
@@ -128,6 +133,7 @@ public struct TopologyFile {
         topology.namespaces.append(read)
       }
     }
+    topology.unitWarnings = nodes.warnings.lines
     return topology
   }
 
@@ -144,14 +150,17 @@ public struct TopologyFile {
 
   private func tenant(_ name: String, _ node: YAMLNode, _ topology: Topology) throws -> Topology.Tenant {
     let values: [String: YAMLNode] = try nodes.mapping(
-      node, "tenant \(name)", allowed: ["regions", "adminRoles", "overrides"])
+      node, "tenant \(name)", allowed: ["regions", "adminRoles", NamespaceSetting.enforcedDeny, "overrides"])
     guard NamespaceName.isValidPart(name) else { throw nodes.fail(node, "tenant \(name.shown) \(Self.letters)") }
     let known: [String] = topology.regions.map(\.name)
     var tenant: Topology.Tenant = Topology.Tenant(name: name, regions: try regionList(values["regions"], known))
     tenant.adminRoles = try values["adminRoles"].map { try nodes.words($0, "adminRoles") } ?? []
+    let denied: [String]? = try SettingsReader.enforcedDeny(in: values, nodes)
+    for region in tenant.regions { tenant.enforcedDeny[region] = denied }
     for (region, node) in try overrides(values["overrides"], of: tenant.regions) {
       let own: [String: YAMLNode] = try nodes.mapping(
-        node, "the overrides of \(region)", allowed: ["regions", "adminRoles"])
+        node, "the overrides of \(region)", allowed: ["regions", "adminRoles", NamespaceSetting.enforcedDeny])
+      tenant.enforcedDeny[region] = try SettingsReader.enforcedDeny(in: own, nodes) ?? denied
       tenant.overrides[region] = TenantInfo(
         adminRoles: try own["adminRoles"].map { try nodes.words($0, "adminRoles") } ?? tenant.adminRoles,
         allowedClusters: try regionList(own["regions"], known, default: tenant.regions))
@@ -285,8 +294,8 @@ public struct TopologyFile {
       allowed: [
         "regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize", "syncPolicies",
         "replicateSubscriptions", "replicationQuorum", "relay", "replicationBacklogLimit", "autoFailover",
-        "shareCredentials", "grants", "policies", "overrides",
-      ])
+        "shareCredentials", "overrides",
+      ] + SettingSection.allCases.map(\.rawValue))
     var deduplication = false
     if let flag = values["deduplication"] {
       deduplication = try nodes.value(flag, "deduplication", BooleanText.read)
@@ -338,13 +347,16 @@ public struct TopologyFile {
   private func readSettings(
     _ values: [String: YAMLNode], into namespace: inout Topology.Namespace, _ topology: Topology
   ) throws {
-    let reader: SettingsReader = SettingsReader(nodes: nodes, linkRoles: topology.members.map(\.name))
+    let reader: SettingsReader = SettingsReader(
+      nodes: nodes, namespace: try NamespaceName(namespace.name), linkRoles: topology.members.map(\.name))
     namespace.settings = try reader.settings(values)
+    namespace.sections = Set(values.keys.compactMap(SettingSection.init))
     for (region, node) in try overrides(values["overrides"], of: namespace.regions) {
       let own: [String: YAMLNode] = try nodes.mapping(
-        node, "the overrides of \(region)", allowed: ["sendTo", "grants", "policies"])
+        node, "the overrides of \(region)", allowed: ["sendTo"] + SettingSection.allCases.map(\.rawValue))
       namespace.overrides[region] = Topology.Override(
-        sendTo: try own["sendTo"].map { try regionList($0, namespace.regions) }, settings: try reader.settings(own))
+        sendTo: try own["sendTo"].map { try regionList($0, namespace.regions) }, settings: try reader.settings(own),
+        sections: Set(own.keys.compactMap(SettingSection.init)))
     }
   }
 
@@ -401,7 +413,7 @@ public struct TopologyFile {
     }
     var quorum = ReplicationQuorum(regions: regions)
     if let lag = values["maxLag"] {
-      let duration = try nodes.value(lag, "maxLag") { text throws(InputError) in try DurationText.read(text) }
+      let duration = try nodes.duration(lag, "maxLag")
       guard duration <= .milliseconds(ReplicationQuorum.maximumLagMs) else {
         throw nodes.fail(lag, "`maxLag` must be at most 1d")
       }
@@ -437,7 +449,7 @@ public struct TopologyFile {
       try WordText.read(text, of: ["hold", "drop"])
     }
     let age: Duration? = try values["age"].map {
-      try nodes.value($0, "age") { text throws(InputError) in try DurationText.read(text) }
+      try nodes.duration($0, "age")
     }
     let limit: ReplicationBacklogLimit = ReplicationBacklogLimit(
       maxBytes: try values["size"].map { try nodes.value($0, "size", SizeText.read) },
@@ -451,21 +463,27 @@ public struct TopologyFile {
     return .limited(limit)
   }
 
-  /// What is not given is no limit, if the other one is.
+  /// What is not given is no limit, if the other one is. So is -1, as in the admin API.
   private func retention(_ time: YAMLNode?, _ size: YAMLNode?) throws -> RetentionPolicies? {
     guard time != nil || size != nil else { return nil }
     var retention = RetentionPolicies(retentionTimeInMinutes: -1, retentionSizeInMB: -1)
-    if let time {
-      let duration = try nodes.value(time, "retentionTime") { text throws(InputError) in try DurationText.read(text) }
+    if let time, time.int != -1 {
+      let duration = try nodes.duration(time, "retentionTime")
       guard duration >= .seconds(60) else {
         throw nodes.fail(time, "`retentionTime` must be a minute or more, such as 1h")
       }
       retention.retentionTimeInMinutes = Int(RetentionPolicies.minutes(ofSeconds: duration.components.seconds))
+      nodes.warnings.check(
+        retention: time.string ?? "", of: "retentionTime", unit: "seconds",
+        kept: "\(retention.retentionTimeInMinutes) minutes", example: "7d")
     }
-    if let size {
+    if let size, size.int != -1 {
       let bytes = try nodes.value(size, "retentionSize", SizeText.read)
       guard bytes >= 1 << 20 else { throw nodes.fail(size, "`retentionSize` must be 1M or more") }
       retention.retentionSizeInMB = RetentionPolicies.mebibytes(ofBytes: bytes)
+      nodes.warnings.check(
+        retention: size.string ?? "", of: "retentionSize", unit: "bytes", kept: "\(retention.retentionSizeInMB) MiB",
+        example: "10G")
     }
     return retention
   }

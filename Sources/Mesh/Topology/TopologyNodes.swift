@@ -1,4 +1,6 @@
+import Bytes
 import Inputs
+import MeshOperations
 import YAML
 
 /// Reads the mappings and values of a topology file, with errors that give the line, the key and the remedy.
@@ -8,10 +10,12 @@ struct TopologyNodes {
   /// The default of these is the least restrictive choice, which an unset template variable must not select.
   private static let keysWithoutBlank: Set<String> = [
     "authentication", "sendTo", "replicationQuorum", "replicationBacklogLimit", "size", "age", "autoFailover",
-    "observe", "witness", "context", "replicationBandwidth",
+    "observe", "witness", "context", "replicationBandwidth", "enforcedResidencyDeny", "subscriptionGrants",
+    "topicGrants", "topicPolicies", "globalTopicPolicies",
   ]
 
   let file: String
+  let warnings: UnitWarnings = UnitWarnings()
 
   /// The names of a mapping with their values. An error about a value gives the line of its name.
   func entries(_ node: YAMLNode, _ what: String) throws -> [(String, YAMLNode)] {
@@ -47,13 +51,20 @@ struct TopologyNodes {
     }
   }
 
+  func duration(_ node: YAMLNode, _ key: String) throws -> Duration {
+    try value(node, key) { text throws(InputError) in
+      warnings.check(duration: text, of: key)
+      return try DurationText.read(text)
+    }
+  }
+
   /// A list, or one text with commas. Sorted, and without repetitions.
   func words(_ node: YAMLNode, _ key: String) throws -> [String] {
-    if let text = node.string, !node.isNull { return Set(ListText.read(text)).sorted() }
+    if let text = node.string, !node.isNull { return ListText.read(text).distinctNames }
     guard let items = node.sequence, items.allSatisfy({ $0.string?.isEmpty == false && !$0.isNull }) else {
       throw fail(node, "`\(key)` must be a list of words, such as [one, two]")
     }
-    return Set(items.compactMap(\.string)).sorted()
+    return items.compactMap(\.string).distinctNames
   }
 
   func fail(_ node: YAMLNode, _ problem: String) -> TopologyError { TopologyError(file, line: node.line, problem) }
@@ -64,7 +75,7 @@ struct TopologyNodes {
     for (key, var value) in mapping {
       guard let name = key.string else { throw fail(key, "a name in `\(what)` must be a string") }
       value.line = key.line
-      guard name == "<<" else {
+      guard name == "<<", key.isPlain else {
         own.append((name, value))
         continue
       }
@@ -74,8 +85,8 @@ struct TopologyNodes {
         merged += try entries(source, "<<", &merges)
       }
     }
-    var seen: Set<String> = Set(own.map(\.0))
-    return merged.filter { seen.insert($0.0).inserted } + own
+    var seen: Set<Name> = Set(own.map { Name($0.0) })
+    return merged.filter { seen.insert(Name($0.0)).inserted } + own
   }
 
   private static func unknown(_ key: String, in what: String, _ allowed: [String]) -> String {
@@ -95,7 +106,7 @@ struct TopologyNodes {
     let hint: String = meant(among: allowed).map { " (did you mean `\($0)`?)" } ?? ""
     // All policies would fill the screen.
     let expected: String =
-      allowed == SettingsReader.policyKeys
+      allowed == SettingsReader.policyKeys || allowed == SettingsReader.topicPolicyKeys
       ? "`meridian mesh apply --help` lists the policies" : "expected one of \(allowed.joined(separator: ", "))"
     return "\(head)\(hint); \(expected)"
   }

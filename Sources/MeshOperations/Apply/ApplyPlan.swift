@@ -1,4 +1,3 @@
-import Bytes
 import Catalog
 import JSONCoding
 import MeshHealth
@@ -7,29 +6,52 @@ import MeshHealth
 package struct ApplyPlan: OperationPlan {
   /// In the order in which they run. Each relies on those before it.
   enum Phase: Int, Sendable {
+    /// A repaired link can deliver a backlog.
+    case links
+    /// Before anything else, so that a namespace which keeps a backlog stays as it was.
+    case awaitBacklogs
     /// While elections are on, regions refuse other clusters and a weaker quorum.
     case loosenElections
-    case links, tenants, namespaces
+    case tenants, namespaces
     /// Overrides are marked, and sync is stopped, before a value could spread.
     case isolation
     /// A destination has its retention before the first message is sent to it.
     case policies
-    case access, replication
+    case access
+    /// A topic has its own list of regions before the namespace's list grows.
+    case topicReplication, liftDenials, replication
     /// Sync starts when the regions already have equal values, so it has nothing to decide.
     case sync
     /// A quorum holds producers until the links are up.
     case awaitLinks, quorums
-    case leaveNamespaces, narrowReplication, narrowRelays, narrowTenants, leaveRegions
-    case elections
+    case leaveNamespaces, narrowReplication, narrowRelays, narrowAllowed, narrowTenants, leaveRegions
+    case liftLastDenials, elections
+  }
+
+  /// What a step or a problem belongs to.
+  enum Scope: Hashable, Sendable {
+    case mesh
+    case tenant(String)
+    case namespace(NamespaceName)
+  }
+
+  /// The other regions' value of a key of policy sync that one region overrides.
+  struct SharedValue: Sendable {
+    let topic: String?
+    let key: String
+    let value: JSONValue
   }
 
   enum Action: Sendable {
-    case request(RegionChange)
+    case requests([RegionChange])
+    /// The second call is for a release that lacks the route of the first.
+    case preferring(RegionChange, otherwise: RegionChange?)
+    case awaitBacklog(NamespaceName, Set<RegionJoiner.Direction>)
     case join(String, String, JoinPlan)
     /// Adds a namespace to a region's record of a peer, which an earlier step may create.
     case admit(NamespaceName, from: String, in: String)
-    /// Starts policy sync in a region. `shared` has the other regions' values of the keys that it overrides.
-    case sync(NamespaceName, in: String, regions: [String], shared: NameMap<JSONValue>)
+    /// Starts policy sync in a region.
+    case sync(NamespaceName, in: String, regions: [String], shared: [SharedValue])
     case awaitLinks(NamespaceName, Set<RegionJoiner.Direction>)
     /// `meridian leave`, with the regions that each region separates from; without a namespace, entirely.
     case leave(NamespaceName?, [String: [String]])
@@ -38,6 +60,7 @@ package struct ApplyPlan: OperationPlan {
 
   struct Step: Sendable {
     let phase: Phase
+    let scope: Scope
     let lines: [String]
     let action: Action
   }
@@ -50,12 +73,19 @@ package struct ApplyPlan: OperationPlan {
   /// Why regions or links could not be compared with the file, or do not work.
   package internal(set) var unreachable: [String] = []
   let prunes: Bool
+  /// Of the steps and problems that are added next.
+  var scope: Scope = .mesh
+  /// The parts that have a problem.
+  private(set) var refused: FailedScopes = FailedScopes()
+  /// The directions in which steps end the replication of a namespace, or of one of its topics.
+  private(set) var endings: [NamespaceName: Set<RegionJoiner.Direction>] = [:]
   private var added: [Step] = []
+  private var reported: Set<[String]> = []
 
-  /// In order. Within a phase, that is the order in which they were added.
+  /// The steps that no problem holds back, by phase and then in the order in which they were added.
   var work: [Step] {
     added.enumerated().sorted { ($0.element.phase.rawValue, $0.offset) < ($1.element.phase.rawValue, $1.offset) }
-      .map(\.element)
+      .map(\.element).filter { !refused.blocks($0) }
   }
 
   package var steps: [String] { work.flatMap(\.lines) }
@@ -64,22 +94,27 @@ package struct ApplyPlan: OperationPlan {
   init(prunes: Bool) { self.prunes = prunes }
 
   mutating func add(_ phase: Phase, _ lines: [String], _ action: Action) {
-    added.append(Step(phase: phase, lines: lines, action: action))
+    added.append(Step(phase: phase, scope: scope, lines: lines, action: action))
   }
 
-  mutating func add(_ phase: Phase, _ change: RegionChange) { add(phase, [change.line], .request(change)) }
+  mutating func add(_ phase: Phase, _ change: RegionChange) { add(phase, [change.line], .requests([change])) }
 
   /// Adds the step only if the plan prunes.
   mutating func remove(_ phase: Phase, _ line: String, _ action: Action) {
     if prunes { add(phase, [line], action) } else { prunable.append(line) }
   }
 
-  mutating func remove(_ phase: Phase, _ change: RegionChange) { remove(phase, change.line, .request(change)) }
+  mutating func remove(_ phase: Phase, _ change: RegionChange) { remove(phase, change.line, .requests([change])) }
+
+  mutating func endReplication(of namespace: NamespaceName, from region: String, to targets: [String]) {
+    endings[namespace, default: []].formUnion(targets.map { RegionJoiner.Direction(from: region, to: $0) })
+  }
 
   mutating func keep(_ line: String) { unmanaged.append(line) }
 
   mutating func report(_ severity: Finding.Severity, _ text: String, items: [String] = [], remedy: String = "") {
     let finding: Finding = Finding(.operation, severity, text, items: items, remedy: remedy)
-    if !findings.contains(finding) { findings.append(finding) }
+    if severity == .critical { refused.insert(scope) }
+    if reported.insert([text] + items).inserted { findings.append(finding) }
   }
 }

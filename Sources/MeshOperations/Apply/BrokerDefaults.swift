@@ -15,6 +15,10 @@ struct BrokerDefaults: Sendable {
     ])
   }
 
+  var bundles: Int {
+    settings["defaultNumberOfNamespaceBundles"].flatMap { Int($0) } ?? PolicyStore.defaultNumberOfNamespaceBundles
+  }
+
   /// Whether the default that replaces a removed setting discards messages, subscriptions or topics.
   func discards(without key: String) -> Bool {
     if case .backlogQuota? = PolicySyncKey(key) {

@@ -11,8 +11,21 @@ package struct DeclaredPolicy: Sendable {
     PolicyTable.shared.properties.facts,
   ].map(\.namespace?.path)
 
-  /// Those that have a route of their own, in the order of the table.
-  package static let all: [DeclaredPolicy] = PolicyTable.all.compactMap { DeclaredPolicy($0) }
+  /// The policies of namespaces that have a route of their own, in the order of the table.
+  package static let all: [DeclaredPolicy] = PolicyTable.all.compactMap { field in
+    let isAllowList: Bool = field.facts.namespace?.key == PolicyTable.shared.allowedClusters.facts.namespace?.key
+    guard let route = isAllowList ? NamespaceSetting.allowed : field.facts.namespace?.path, !procedural.contains(route)
+    else { return nil }
+    return DeclaredPolicy(field, route: route, isForTopics: false)
+  }
+
+  /// The policies of topics, apart from backlog quotas, which are set by type.
+  package static let ofTopics: [DeclaredPolicy] = PolicyTable.all.compactMap { field in
+    guard let place = field.facts.topic, place.path != nil || place.key == NamespaceSetting.subscriptionRates,
+      !field.facts.isSyncedByElement
+    else { return nil }
+    return DeclaredPolicy(field, route: place.syncName, isForTopics: true)
+  }
 
   /// The last part of its route.
   package let key: String
@@ -22,16 +35,18 @@ package struct DeclaredPolicy: Sendable {
   package let canonical: @Sendable (JSONValue) throws -> JSONValue
   let path: [String]
   let read: @Sendable (NamespacePolicies, _ cluster: String) throws -> JSONValue?
+  let readTopic: @Sendable (TopicPolicies) throws -> JSONValue?
   /// What the admin API shows while it is not set.
   let shownIfUnset: JSONValue?
 
-  private init?<Field: PolicyDeclaration>(_ field: Field) {
-    guard let route = field.facts.namespace?.path, !Self.procedural.contains(route) else { return nil }
+  private init<Field: PolicyDeclaration>(_ field: Field, route: String, isForTopics: Bool) {
     path = route.split(separator: "/").map(String.init)
     (key, facts, valueType) = (path.last ?? route, field.facts, Field.Value.self)
-    let unset: Field.Value? = NamespacePolicies()[field, in: ""]
+    // Even an empty value of a topic overrides what it would inherit.
+    let unset: Field.Value? = isForTopics ? nil : NamespacePolicies()[field, in: ""]
     shownIfUnset = field.shownIfUnset.flatMap { try? Self.json($0) }
     read = { policies, cluster in try policies[field, in: cluster].flatMap { $0 == unset ? nil : try Self.json($0) } }
+    readTopic = { try $0[field].map { try Self.json($0) } }
     canonical = { given in
       let value: Field.Value = try Self.decode(Field.Value.self, given)
       try field.check?(value)
@@ -56,7 +71,7 @@ package struct DeclaredPolicy: Sendable {
 
   /// Lists of words are sets in every policy, and fields that exist only for old clients are left out.
   package static func json(_ value: some Encodable) throws -> JSONValue {
-    if let words = value as? [String] { return .array(Set(words).sorted().map(JSONValue.string)) }
+    if let words = value as? [String] { return .array(words.distinctNames.map(JSONValue.string)) }
     let json: JSONValue = try PolicyJSON.decode(JSONValue.self, from: PolicyJSON.encode(value), what: "value")
     guard case .object(let fields) = json else { return json }
     let known: [String]? = fieldNames(of: value)
@@ -66,7 +81,7 @@ package struct DeclaredPolicy: Sendable {
 
   private static func fieldNames(of value: Any) -> [String]? {
     let mirror: Mirror = Mirror(reflecting: value)
-    guard mirror.displayStyle == .struct else { return nil }
+    guard mirror.displayStyle == .struct, !(value is NameMap<DispatchRate>) else { return nil }
     return mirror.children.compactMap { $0.label.map { String($0.trimmingPrefix("_")) } }
   }
 }

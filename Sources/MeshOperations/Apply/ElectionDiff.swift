@@ -94,7 +94,7 @@ struct ElectionDiff {
         new.replicationQuorum = try? DeclaredPolicy.decode(ReplicationQuorum.self, quorum)
       }
       if let denied = copy.settings["residencyDeny"] {
-        new.residencyDeny = (try? DeclaredPolicy.decode([String].self, denied)) ?? []
+        new.residencyDeny = view.mesh.names.denying(denied.names)
       }
       do { try VoterGuard(name, policy).check(new, insteadOf: old) } catch {
         plan.report(.critical, error.reason, remedy: remedy)

@@ -1,3 +1,4 @@
+import Bytes
 import Inputs
 import JSONCoding
 
@@ -14,8 +15,27 @@ enum FlowText {
     case .object(let fields):
       fields.isEmpty
         ? "{}"
-        : "{ \(fields.keys.sorted().map { "\(of($0)): \(of(fields[$0] ?? .null))" }.joined(separator: ", ")) }"
+        : "{ \(fields.keys.distinctNames.map { "\(key($0)): \(of(fields[$0] ?? .null))" }.joined(separator: ", ")) }"
     }
+  }
+
+  /// An entry of a block mapping.
+  static func entry(_ name: String, _ value: JSONValue) -> [String] { head(name, " \(of(value))") }
+
+  /// An entry whose value is a block mapping. Empty without lines.
+  static func block(_ name: String, _ lines: [String]) -> [String] {
+    lines.isEmpty ? [] : head(name, "") + lines.map { "  \($0)" }
+  }
+
+  private static func head(_ name: String, _ rest: String) -> [String] {
+    let text: String = key(name)
+    return text.hasPrefix("?") ? [text, ":\(rest)"] : ["\(text):\(rest)"]
+  }
+
+  /// YAML limits a key without `?` to 1,024 characters.
+  private static func key(_ name: String) -> String {
+    let text: String = of(name)
+    return text.utf8.count > 1000 ? "? \(text)" : text
   }
 
   static func of(_ words: [String]) -> String { of(.array(words.map(JSONValue.string))) }
@@ -28,7 +48,8 @@ enum FlowText {
     }
     let escaped: [String] = text.unicodeScalars.map { scalar in
       if scalar == "\"" || scalar == "\\" { return "\\\(scalar)" }
-      guard !(" "..."~").contains(scalar), !scalar.properties.isAlphabetic else { return String(scalar) }
+      let isVisible: Bool = scalar.properties.isAlphabetic && !scalar.properties.isDefaultIgnorableCodePoint
+      guard !(" "..."~").contains(scalar), !isVisible else { return String(scalar) }
       let digits: String = String(scalar.value, radix: 16)
       return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
     }

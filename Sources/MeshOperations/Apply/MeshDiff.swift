@@ -1,10 +1,20 @@
 import Catalog
+import JSONCoding
 
 /// Compares a mesh file with what the regions have, apart from joins. A value without I/O.
 struct MeshDiff {
   let spec: MeshSpec
   /// Those that answered.
   let regions: [String: RegionSnapshot]
+  let names: RegionNames
+  private let declared: [NamespaceName: MeshSpec.Namespace]
+  private let relays: Set<RelayTopology>
+
+  init(spec: MeshSpec, regions: [String: RegionSnapshot]) {
+    (self.spec, self.regions, names) = (spec, regions, RegionNames(spec, regions: regions))
+    declared = Dictionary(spec.namespaces.map { ($0.name, $0) }) { first, _ in first }
+    relays = Set(spec.namespaces.compactMap(\.relay))
+  }
 
   private var snapshots: [RegionSnapshot] { spec.members.compactMap { regions[$0.name] } }
 
@@ -17,24 +27,68 @@ struct MeshDiff {
     }
     guard !plan.hasProblems else { return }
     for region in snapshots where !region.isWitness {
+      plan.scope = .mesh
       try compareClusters(in: region, &plan)
+      let byTenant: [String: [NamespaceName]] = Dictionary(grouping: region.namespaces.keys, by: \.tenant)
       for (name, places) in spec.tenants.sorted(by: { $0.key < $1.key }) {
-        if let wanted = places[region.name] { try compareTenant(name, wanted, in: region, &plan) }
+        guard let wanted = places[region.name] else { continue }
+        plan.scope = .tenant(name)
+        try TenantDiff(name: name, namespaces: byTenant[name]?.sorted() ?? [], region: region, mesh: self).addSteps(
+          for: wanted, to: &plan)
+      }
+      for (name, reason) in region.unreadable.sorted(by: { $0.key < $1.key }) {
+        plan.scope = .namespace(name)
+        plan.report(.critical, "failed to read \(name) in \(region.name)", items: [reason])
       }
     }
     for namespace in spec.namespaces {
+      plan.scope = .namespace(namespace.name)
       try ReplicationDiff(namespace, mesh: self).addSteps(to: &plan)
       try SettingsDiff(namespace, mesh: self).addSteps(to: &plan)
       ElectionDiff(namespace, mesh: self).addSteps(to: &plan)
     }
+    plan.scope = .mesh
     findUndeclaredLinks(&plan)
     try findUndeclaredData(&plan)
+    awaitBacklogs(&plan)
   }
+
+  /// Nil for a namespace outside the file.
+  func view(of name: NamespaceName) -> NamespaceView? { declared[name].map { NamespaceView(wanted: $0, mesh: self) } }
+
+  /// The regions that a residency rule of `region` denies, before or after the run.
+  func denied(for name: NamespaceName, in region: RegionSnapshot) -> [String] {
+    let own: [String] = NamespaceSetting.denyLists.flatMap {
+      declared[name]?.copy(in: region.name)?.settings[$0]?.names ?? []
+    }
+    return region.denied(in: name) + names.denying(own + (spec.enforcedDeny[name.tenant]?[region.name] ?? []))
+  }
+
+  private func awaitBacklogs(_ plan: inout ApplyPlan) {
+    defer { plan.scope = .mesh }
+    for (name, endings) in plan.endings.sorted(by: { $0.key < $1.key }) {
+      let directions: Set<RegionJoiner.Direction> = endings.filter {
+        regions[$0.from]?.receivers(of: name).contains($0.to) == true
+      }
+      guard !directions.isEmpty else { continue }
+      let list: String = directions.map { "from \($0.from) to \($0.to)" }.sorted().joined(separator: ", ")
+      plan.scope = .namespace(name)
+      plan.add(
+        .awaitBacklogs, ["wait up to \(BacklogWait.limitSeconds) s for the replication backlog of \(name) \(list)"],
+        .awaitBacklog(name, directions))
+      plan.report(
+        .warning, "messages of \(name) that are published during this run may not be replicated \(list)",
+        remedy: "To leave none behind, stop the producers first.")
+    }
+  }
+
+  /// Whether two regions without a link must know each other's names, because relays connect them.
+  private func relaysBetween(_ one: String, _ other: String) -> Bool { relays.contains { $0.separates(one, other) } }
 
   /// Whether `region` has a record of `other` once the links of the plan exist.
   func knows(_ region: RegionSnapshot, _ other: String) -> Bool {
     other == region.name || region.clusters[other] != nil
-      || regions[other] != nil && (spec.link(region.name, other) != nil || spec.relaysBetween(region.name, other))
+      || regions[other] != nil && (spec.link(region.name, other) != nil || relaysBetween(region.name, other))
   }
 
   private func compareClusters(in region: RegionSnapshot, _ plan: inout ApplyPlan) throws {
@@ -59,35 +113,8 @@ struct MeshDiff {
     }
   }
 
-  private func compareTenant(_ name: String, _ wanted: TenantInfo, in region: RegionSnapshot, _ plan: inout ApplyPlan)
-    throws
-  {
-    let (path, present): (String, TenantInfo?) = (AdminPath.pulsar(["tenants", name]), region.tenants[name])
-    func text(_ info: TenantInfo) -> String {
-      "regions \(FlowText.of(info.allowedClusters))"
-        + (info.adminRoles.isEmpty ? "" : " and admin roles \(FlowText.of(info.adminRoles))")
-    }
-    var grown: TenantInfo = present ?? TenantInfo()
-    grown.allowedClusters += wanted.allowedClusters.filter { knows(region, $0) && !grown.allowedClusters.contains($0) }
-    grown.adminRoles += wanted.adminRoles.filter { !grown.adminRoles.contains($0) }
-    if grown != present {
-      let summary: String =
-        present.map { "set tenant \(name) to \(text(grown)) (was \(text($0)))" }
-        ?? "create tenant \(name) with \(text(grown))"
-      plan.add(.tenants, try RegionChange(region.name, summary, present == nil ? "PUT" : "POST", path, grown))
-    }
-    // A tenant must allow the clusters of the namespaces that stay as they are.
-    let used: [String] = undeclaredNamespaces(in: region).filter { $0.tenant == name }.flatMap(region.destinations)
-    var pruned: TenantInfo = grown
-    pruned.allowedClusters.removeAll { !wanted.allowedClusters.contains($0) && !used.contains($0) && $0 != region.name }
-    pruned.adminRoles.removeAll { !wanted.adminRoles.contains($0) }
-    guard pruned != grown else { return }
-    let summary: String = "reduce tenant \(name) to \(text(pruned)) (was \(text(grown)))"
-    plan.remove(.narrowTenants, try RegionChange(region.name, summary, "POST", path, pruned))
-  }
-
   private func undeclaredNamespaces(in region: RegionSnapshot) -> [NamespaceName] {
-    region.namespaces.keys.sorted().filter { name in !spec.namespaces.contains { $0.name == name } }
+    region.namespaces.keys.sorted().filter { declared[$0] == nil }
   }
 
   private func findUndeclaredLinks(_ plan: inout ApplyPlan) {
@@ -98,7 +125,7 @@ struct MeshDiff {
         let what: String = "the link between \(region.name) and \(other)"
         if region.isWitness, regions[other] == nil {
           plan.keep("\(what), because a witness can also vote for regions outside the file")
-        } else if spec.relaysBetween(region.name, other) {
+        } else if relaysBetween(region.name, other) {
           if record.isJoined { plan.keep("\(what), because the two regions share a namespace through relays") }
         } else if let user = user(of: region.name, other) ?? user(of: other, region.name) {
           plan.keep("\(what), because namespace \(user) uses it")
@@ -106,6 +133,11 @@ struct MeshDiff {
           var others: [String: [String]] = [region.name: [other]]
           if regions[other] != nil { others[other] = [region.name] }
           plan.remove(.leaveRegions, "remove \(what)", .leave(nil, others))
+          for (sender, targets) in others where plan.prunes {
+            for (name, _) in regions[sender]?.namespaces ?? [:] {
+              plan.endReplication(of: name, from: sender, to: targets)
+            }
+          }
         }
       }
     }
@@ -129,7 +161,7 @@ struct MeshDiff {
         places["tenant \(name)", default: []].append(region.name)
       }
       for name in region.namespaces.keys
-      where try spec.namespaces.first(where: { $0.name == name })?.copy(in: region.name) == nil
+      where try declared[name]?.copy(in: region.name) == nil
         && !region.isUntouchedDefault(name)
       {
         places["namespace \(name)", default: []].append(region.name)

@@ -41,8 +41,15 @@ package struct MeshSpec: Sendable {
     package var overrides: [String] = []
     /// Keys that are neither set nor removed here.
     package var ignored: [String] = []
+    /// Those that the file has, even if they are empty.
+    package var sections: Set<SettingSection> = []
 
     package init(in region: String) { self.region = region }
+
+    /// Whether `--prune` may remove the setting if the file lacks it.
+    func manages(_ setting: NamespaceSetting) -> Bool {
+      setting.managingKey.map { sections.map(\.rawValue).contains($0) } ?? true
+    }
   }
 
   /// In its optional properties, nil means that the file does not say.
@@ -67,14 +74,13 @@ package struct MeshSpec: Sendable {
   package var links: [Link] = []
   /// By tenant, then by region.
   package var tenants: [String: [String: TenantInfo]] = [:]
+  /// The enforced residency rules that the file states, by tenant and then by region.
+  package var enforcedDeny: [String: [String: [String]]] = [:]
+  /// By the names in the file. Lists of regions in policies are as they were written, until ``RegionNames`` resolves them.
+  package var clusterNames: [String: String] = [:]
   package var namespaces: [Namespace] = []
 
   package init() {}
 
   func link(_ one: String, _ other: String) -> Link? { links.first { Set([$0.one, $0.other]) == [one, other] } }
-
-  /// Whether two regions without a link must know each other's names, because relays connect them.
-  func relaysBetween(_ one: String, _ other: String) -> Bool {
-    namespaces.contains { $0.relay?.separates(one, other) == true }
-  }
 }

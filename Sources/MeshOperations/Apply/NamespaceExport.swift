@@ -7,16 +7,17 @@ import JSONCoding
 struct NamespaceExport {
   private let name: NamespaceName
   private let holders: [RegionSnapshot]
+  private let settings: [NameMap<JSONValue>]
 
-  init(_ name: NamespaceName, in regions: [RegionSnapshot]) {
-    (self.name, holders) = (name, regions.filter { $0.namespaces[name] != nil })
+  init(_ name: NamespaceName, copies: [ExportedCopy]) {
+    (self.name, holders, settings) = (name, copies.map(\.region), copies.map(\.settings))
   }
 
   private var names: [String] { holders.map(\.name) }
   private var hasRelays: Bool { holders.contains { $0.namespaces[name]?.policies.relay != nil } }
 
   func lines() throws -> [String] {
-    var own: [NameMap<JSONValue>] = try holders.map { try $0.settings(of: name) }
+    var own: [NameMap<JSONValue>] = settings
     var common: NameMap<JSONValue> = [:]
     var body: [String] = ["regions: \(FlowText.of(names))"]
     let targets: [String] = names.filter { target in holders.contains { destinations(of: $0).contains(target) } }
@@ -26,26 +27,27 @@ struct NamespaceExport {
       for index in own.indices { own[index][NamespaceSetting.quorum] = nil }
     }
     let stored: [NameMap<JSONValue>] = own
-    for key in Set(stored.flatMap(\.keys)).sorted() {
-      let values: [JSONValue?] = stored.map { NamespaceSetting(key).isImplied(among: $0) ? nil : $0[key] }
+    for key in stored.flatMap(\.keys).distinctNames {
+      let (setting, values): (NamespaceSetting, [JSONValue?]) = (NamespaceSetting(key), stored.map { $0[key] })
       let shared: Set<JSONValue?> = Set(
-        zip(holders, values).filter { $0.0.namespaces[name]?.sync?.overrides.contains(key) != true }.map(\.1))
+        zip(holders, values).filter { $0.0.namespaces[name]?.overrides(setting.name, of: setting.topic) != true }.map(
+          \.1))
       if shared.count == 1, !values.contains(nil) { common[key] = shared.first ?? nil }
       for index in own.indices where values[index] == nil || values[index] == common[key] { own[index][key] = nil }
     }
-    body += try switches() + shortForms(&common) + Self.sections(common)
+    body += try switches() + shortForms(&common) + SettingsText.lines(common)
     var overrides: [String] = []
     for (region, values) in zip(holders, own) {
-      var lines: [String] = Self.sections(values)
+      var lines: [String] = SettingsText.lines(values)
       let expected: [String] = targets.filter {
         $0 != region.name && (hasRelays || region.clusters[$0]?.isJoined == true)
       }
       if destinations(of: region) != expected {
         lines.insert("sendTo: \(FlowText.of(destinations(of: region)))", at: 0)
       }
-      overrides += Self.block(region.name, lines)
+      overrides += FlowText.block(region.name, lines)
     }
-    return Self.block("\(name)", body + Self.block("overrides", overrides))
+    return FlowText.block("\(name)", body + FlowText.block("overrides", overrides))
   }
 
   private func destinations(of region: RegionSnapshot) -> [String] {
@@ -95,24 +97,5 @@ struct NamespaceExport {
       lines.append("retentionSize: \(mebibytes % 1024 == 0 ? "\(mebibytes / 1024)G" : "\(mebibytes)M")")
     }
     return lines
-  }
-
-  private static func sections(_ values: NameMap<JSONValue>) -> [String] {
-    var (grants, policies, quotas, properties): ([String], [String], [String], [String]) = ([], [], [], [])
-    for key in values.keys.sorted() {
-      let value: String = FlowText.of(values[key] ?? .null)
-      switch PolicySyncKey(key) {
-      case .grant(let role): grants.append("\(FlowText.of(role)): \(value)")
-      case .backlogQuota(let type): quotas.append("\(FlowText.of(type)): \(value)")
-      case .property(let name): properties.append("\(FlowText.of(name)): \(value)")
-      default: policies.append("\(key): \(value)")
-      }
-    }
-    return block("grants", grants)
-      + block("policies", policies + block("backlogQuota", quotas) + block("properties", properties))
-  }
-
-  private static func block(_ key: String, _ lines: [String]) -> [String] {
-    lines.isEmpty ? [] : ["\(FlowText.of(key)):"] + lines.map { "  \($0)" }
   }
 }

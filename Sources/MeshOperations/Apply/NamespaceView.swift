@@ -23,9 +23,9 @@ struct NamespaceView {
   /// The newest failover state that a declared region has.
   var home: NamespaceHome? { copies.compactMap { $0.region.namespaces[name]?.home }.max() }
 
-  /// Whether stored messages depend on a setting. All regions count, because policy sync spreads a removal.
-  func holdsData(_ key: String) -> Bool {
-    NamespaceSetting(key).holdsData || holders.contains { $0.defaults.discards(without: key) }
+  /// Whether a region lists a destination that the file does not give it.
+  var dropsDestinations: Bool {
+    holders.contains { !Set($0.destinations(of: name)).isSubset(of: wanted.copy(in: $0.name)?.destinations ?? []) }
   }
 
   /// A step that changes the regions or the voters would disturb a failover that has begun.

@@ -13,6 +13,14 @@ struct RegionSnapshot: Sendable {
     var home: NamespaceHome?
     /// By issuing region.
     var issuers: [String: SharedIssuer] = [:]
+    var enforcedDeny: [String] = []
+    var topics: [TopicPolicyEntry] = []
+
+    /// Whether policy sync leaves a key of the namespace, or of a topic, to this region.
+    func overrides(_ key: String, of topic: TopicName?) -> Bool {
+      guard let topic else { return sync?.overrides.has(key) == true }
+      return sync?.topics?["\(topic)"]?.overrides.has(key) == true
+    }
   }
 
   let name: String
@@ -31,18 +39,17 @@ struct RegionSnapshot: Sendable {
   var defaults: BrokerDefaults = BrokerDefaults()
   var tenants: [String: TenantInfo] = [:]
   var namespaces: [NamespaceName: Namespace] = [:]
-  var votes: [AutoFailoverState] = []
+  /// By namespace.
+  var votes: [String: AutoFailoverState] = [:]
+  /// The enforced residency rules of whole tenants.
+  var enforcedDeny: [String: [String]] = [:]
+  /// Why namespaces that it lists could not be read.
+  var unreadable: [NamespaceName: String] = [:]
 
-  func vote(on namespace: NamespaceName) -> AutoFailoverState? { votes.first { $0.namespace == "\(namespace)" } }
+  func vote(on namespace: NamespaceName) -> AutoFailoverState? { votes["\(namespace)"] }
 
   func destinations(of namespace: NamespaceName) -> [String] {
     namespaces[namespace]?.policies.replicationClusters.filter { $0 != name } ?? []
-  }
-
-  func settings(of namespace: NamespaceName) throws -> NameMap<JSONValue> {
-    guard let policies = namespaces[namespace]?.policies else { return [:] }
-    return try NamespaceSetting.values(
-      of: policies, in: name, linkRoles: Set(clusters.keys).union(replicatorRoles + [name]))
   }
 
   /// Whether every region has this namespace without anyone having asked for it, and nobody has changed it here.
@@ -68,6 +75,12 @@ extension RegionSnapshot {
       bandwidth[other] = try await Self.bandwidth(from: region, to: other)
     }
     guard !isWitness else { return }
+    // Replication that starts before the refill would store new messages ahead of the old ones.
+    if let closure: RegionClosure = try await region.find(AdminPath.meridian(["closure"])), closure.isClosed {
+      throw MeshError(
+        "region \(name) is closed for a rebuild, and is left to `meridian replication refill`. "
+          + "To go on without a refill: meridian replication open --region \(name)")
+    }
     let settings: [String: String] = try await region.settings()
     defaults = BrokerDefaults(settings)
     needsGrants = JoiningRegion.Authentication(settings).needsGrants
@@ -77,18 +90,25 @@ extension RegionSnapshot {
     peers = try await region.find(AdminPath.meridian(["peers"])) ?? [:]
     trust = try await region.find(AdminPath.meridian(["trust"]))
     offer = try await region.find(AdminPath.meridian(["credentials"]))
-    votes = try await region.find(AdminPath.meridian(["failover", "auto"])) ?? []
+    let states: [AutoFailoverState] = try await region.find(AdminPath.meridian(["failover", "auto"])) ?? []
+    for state in states { votes[state.namespace] = state }
     var names: [NamespaceName] = []
     for tenant in try await region.get(AdminPath.pulsar(["tenants"]), as: [String].self)
     where tenant != CanaryName.namespace.tenant {
       tenants[tenant] = try await region.find(AdminPath.pulsar(["tenants", tenant]))
+      enforcedDeny[tenant] = try await region.find(
+        AdminPath.pulsar(["tenants", tenant, NamespaceSetting.enforcedDeny]))
       let listed: [String]? = try await region.find(AdminPath.pulsar(["namespaces", tenant]))
       names += try (listed ?? []).map { try NamespaceName($0) }
     }
     let results: [Result<Namespace?, any Error>] = await names.results {
       try await Self.namespace($0, in: region, isDetailed: detailed?.contains($0) ?? true)
     }
-    for (namespace, result) in zip(names, results) { namespaces[namespace] = try result.get() }
+    for (namespace, result) in zip(names, results) {
+      do { namespaces[namespace] = try result.get() } catch { unreadable[namespace] = "\(error)" }
+    }
+    // Throws if the whole region has stopped answering.
+    if !unreadable.isEmpty { _ = try await region.otherClusters() }
   }
 
   private static func namespace(_ name: NamespaceName, in region: RegionClient, isDetailed: Bool) async throws
@@ -96,6 +116,8 @@ extension RegionSnapshot {
   {
     guard let policies: NamespacePolicies = try await region.find(AdminPath.namespace(name)) else { return nil }
     var namespace: Namespace = Namespace(policies: policies)
+    namespace.enforcedDeny = try await region.find(AdminPath.namespace(name, NamespaceSetting.enforcedDeny)) ?? []
+    namespace.topics = try await region.find(AdminPath.topicPolicies(name)) ?? []
     guard isDetailed else { return namespace }
     namespace.sync = try await region.policySync(of: name)
     let failover: FailoverState? = try await region.find(AdminPath.failover(name))

@@ -40,11 +40,12 @@ struct ReplicationDiff {
       let summary: String = "replicate \(name) to \(missing.joined(separator: ", "))"
       plan.add(.replication, try RegionChange(region.name, summary, "POST", path, grown))
     }
-    if !policies.allowedClusters.isEmpty, let denied = missing.first(where: { !policies.allowedClusters.contains($0) })
+    if copy.settings[NamespaceSetting.allowed] == nil, !policies.allowedClusters.isEmpty,
+      let denied = missing.first(where: { !policies.allowedClusters.contains($0) })
     {
       plan.report(
         .critical, "the allowed clusters of \(name) in \(region.name) exclude \(denied)",
-        remedy: "Change them there with `meridian namespaces set-allowed-clusters`.")
+        remedy: "Declare `allowedClusters` under the namespace's `policies`.")
     }
     // The regions that leave the namespace altogether are gone before this step.
     let oneWay: [String] = view.extraDestinations(copy, in: region).filter(view.wanted.regions.contains)
@@ -53,11 +54,9 @@ struct ReplicationDiff {
       plan.remove(
         .narrowReplication, try RegionChange(region.name, summary, "POST", path, [region.name] + copy.destinations))
       checkStop(toward: oneWay, &plan)
+      if plan.prunes { plan.endReplication(of: name, from: region.name, to: oneWay) }
     }
-    guard case .array(let denied)? = copy.settings["residencyDeny"] else {
-      return missing.filter { !policies.residencyDeny.contains($0) }
-    }
-    return missing.filter { !denied.contains(.string($0)) }
+    return missing.filter { !view.mesh.denied(for: name, in: region).contains($0) }
   }
 
   /// Does for a link what `meridian join --namespace` does, so a later join has nothing to add.
@@ -158,9 +157,10 @@ struct ReplicationDiff {
       try releaseQuorum(of: region, leaving: others[region.name] ?? [], &plan)
     }
     plan.remove(
-      .leaveNamespaces, "stop replicating \(name) with \(former.joined(separator: ", ")); every copy keeps its data",
+      .leaveNamespaces, "stop replicating \(name) with \(former.joined(separator: ", "))",
       .leave(name, others))
     checkStop(toward: former, &plan)
+    for (sender, targets) in others where plan.prunes { plan.endReplication(of: name, from: sender, to: targets) }
   }
 
   /// A region that leaves cannot keep a quorum that needs the others. The removal is local, so that they keep theirs.
@@ -177,12 +177,9 @@ struct ReplicationDiff {
     guard plan.prunes else { return }
     view.requireNoFailover(&plan)
     if let active = view.home?.region, targets.contains(active) {
-      return plan.report(
+      plan.report(
         .critical, "the file cuts \(name) off from its active region \(active)",
         remedy: "First move the clients: meridian failover run \(name) --to REGION")
     }
-    plan.report(
-      .warning, "messages of \(name) that are not yet replicated will not reach the other side",
-      remedy: "To leave none behind, stop the producers and run `meridian lag --until-ok` first.")
   }
 }

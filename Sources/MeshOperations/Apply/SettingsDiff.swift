@@ -11,16 +11,34 @@ import MeshHealth
 /// sync delivers them does not matter, and the next plan does not have to wait for it.
 struct SettingsDiff {
   private let view: NamespaceView
+  /// By region.
+  private let stored: [String: NameMap<JSONValue>]
   private var name: NamespaceName { view.name }
 
-  init(_ namespace: MeshSpec.Namespace, mesh: MeshDiff) { view = NamespaceView(wanted: namespace, mesh: mesh) }
+  init(_ namespace: MeshSpec.Namespace, mesh: MeshDiff) throws {
+    view = NamespaceView(wanted: namespace, mesh: mesh)
+    stored = try mesh.regions.mapValues { try $0.settings(of: namespace.name) }
+  }
 
   func addSteps(to plan: inout ApplyPlan) throws {
     for (copy, region) in view.copies {
-      let present: NameMap<JSONValue> = try region.settings(of: name)
+      let present: NameMap<JSONValue> = stored[region.name] ?? [:]
       try markOverrides(copy, in: region, &plan)
-      for key in Set(copy.settings.keys + present.keys).sorted() where !copy.ignored.contains(key) {
-        try compare(NamespaceSetting(key), copy.settings[key], with: present, in: region, &plan)
+      let all: [NamespaceSetting] = (copy.settings.keys + present.keys).distinctNames.map { NamespaceSetting($0) }
+      var unmanaged: Set<String> = []
+      // A topic has its exception for as long as a value that it would inherit could expire its messages.
+      let (local, global): ([NamespaceSetting], [NamespaceSetting]) = (
+        all.filter { $0.section == .topicPolicies }, all.filter { $0.section == .globalTopicPolicies }
+      )
+      let ordered: [NamespaceSetting] =
+        (local + global).filter { copy.settings[$0.key] != nil } + all.filter { $0.topic == nil }
+      for setting in ordered + (global + local).filter({ copy.settings[$0.key] == nil })
+      where !copy.ignored.contains(setting.key) {
+        if copy.settings[setting.key] != nil || copy.manages(setting) {
+          try compare(setting, of: copy, with: present, in: region, &plan)
+        } else if let key = setting.managingKey, unmanaged.insert(key).inserted {
+          plan.keep("\(key) of \(name) in \(region.name), while the file lacks that key")
+        }
       }
       if view.isComplete { try compareSync(copy, in: region, &plan) }
       let isNewDestination: Bool = view.copies.contains { view.missingDestinations($0, in: $1).contains(region.name) }
@@ -33,24 +51,25 @@ struct SettingsDiff {
   }
 
   private func compare(
-    _ setting: NamespaceSetting, _ declared: JSONValue?, with present: NameMap<JSONValue>, in region: RegionSnapshot,
+    _ setting: NamespaceSetting, of copy: MeshSpec.Copy, with present: NameMap<JSONValue>, in region: RegionSnapshot,
     _ plan: inout ApplyPlan
   ) throws {
     let (key, old): (String, JSONValue?) = (setting.key, present[setting.key])
+    let declared: JSONValue? = copy.settings[key]
     let new: JSONValue? = declared == .null ? nil : declared
     let isQuorum: Bool = key == NamespaceSetting.quorum
-    guard new != old, view.isComplete || !isQuorum else { return }
     // A synced value would overwrite the own value of a region that has not been told of its override.
     let absent: [MeshSpec.Copy] = view.wanted.copies.filter { view.mesh.regions[$0.region] == nil }
     guard !absent.contains(where: { $0.overrides.contains(key) }) else { return }
-    let was: String = old.map { " (was \(FlowText.of($0)))" } ?? ""
-    let summary: String = new.map { "set \(key) of \(name) to \(FlowText.of($0))" } ?? "remove \(key) of \(name)"
-    var body: JSONValue? = new
-    if key == OffloadDeclaration.key, let new {
-      body = OffloadDeclaration.body(new, keepingCredentialsOf: region.namespaces[name]?.policies.offloadPolicies)
+    guard !RegionListDiff.plans(setting) else {
+      return try RegionListDiff(view: view, copy: copy, region: region, present: present).addSteps(
+        for: setting, to: &plan)
     }
-    let change: RegionChange = try setting.change(to: body, of: name, in: region.name, summary + was)
-    let phase: ApplyPlan.Phase = isQuorum ? .quorums : setting.isGrant ? .access : .policies
+    guard !Self.areEqual(new, old), view.isComplete || !isQuorum else { return }
+    let step: SettingStep = try SettingStep(setting, of: name, in: region, from: old, to: new)
+    // Removing a subscription's roles opens it, so that follows the revocations.
+    let isAccess: Bool = setting.isGrant || setting.section == .subscriptionGrants && new == nil
+    let phase: ApplyPlan.Phase = isQuorum ? .quorums : isAccess ? .access : .policies
     guard declared != nil else {
       // `mesh up` stores the default of deduplication.
       guard !setting.isImplied(among: present), key != "deduplication" || old != .bool(false) else { return }
@@ -58,15 +77,54 @@ struct SettingsDiff {
         key != AutoFailoverPolicy.replicateSubscriptions.rawValue || old != .bool(true)
           || view.wanted.elections?.policy == nil
       else { return }
-      guard !view.holdsData(key) else {
-        return plan.keep("\(key) of \(name) in \(region.name), which messages depend on")
+      guard !holdsData(setting) else {
+        return plan.keep("\(setting.label(in: name)) in \(region.name), which messages depend on")
       }
-      return plan.remove(phase, change)
+      return plan.remove(phase, step.line, step.action)
     }
-    plan.add(phase, change)
-    let inForce: JSONValue? = old ?? (key == NamespaceSetting.retention ? region.defaults.retention : nil)
-    if region.namespaces[name] != nil, setting.expiresSooner(new, than: inForce) {
-      plan.report(.warning, "with the new \(key) of \(name), brokers can discard stored messages sooner")
+    plan.add(phase, [step.line], step.action)
+    let standard: JSONValue? = setting.name == NamespaceSetting.retention ? region.defaults.retention : nil
+    if region.namespaces[name] != nil, setting.expiresSooner(new, than: old ?? present[setting.name] ?? standard) {
+      plan.report(.warning, "with the new \(setting.label(in: name)), brokers can discard stored messages sooner")
+    }
+  }
+
+  /// Roles are compared by their bytes.
+  private static func areEqual(_ one: JSONValue?, _ other: JSONValue?) -> Bool {
+    one == other && one?.names.map(Name.init) == other?.names.map(Name.init)
+  }
+
+  /// Whether stored messages depend on a setting. All regions count, because policy sync spreads a removal.
+  private func holdsData(_ setting: NamespaceSetting) -> Bool {
+    if setting.holdsData || view.holders.contains(where: { $0.defaults.discards(without: setting.name) }) {
+      return true
+    }
+    guard let topic = setting.topic else { return false }
+    let inherited: [String] = [setting.name, NamespaceSetting(setting.name, ofTopic: "\(topic)", isGlobal: true).key]
+    return view.wanted.copies.contains { copy in
+      guard let present = stored[copy.region], let own = present[setting.key] else { return false }
+      return inherited.contains { key in
+        key != setting.key
+          && setting.expiresSooner(outcome(of: NamespaceSetting(key), in: copy, prunes: true), than: own)
+      }
+    }
+  }
+
+  /// What a region has after the run; `null` for no value.
+  private func outcome(of setting: NamespaceSetting, in copy: MeshSpec.Copy, prunes: Bool) -> JSONValue {
+    if let given = copy.settings[setting.key] {
+      return setting.isDenyList ? JSONValue(names: view.mesh.names.denying(given.names)) : given
+    }
+    return prunes && copy.manages(setting) && !holdsData(setting) ? .null : stored[copy.region]?[setting.key] ?? .null
+  }
+
+  /// The keys of policy sync that a region overrides. A subscription has one for each role that any region gives it.
+  private func overriddenKeys(of copy: MeshSpec.Copy) -> [(setting: NamespaceSetting, key: String)] {
+    copy.overrides.map { NamespaceSetting($0) }.filter(\.isSynced).flatMap { setting in
+      let values: [JSONValue?] = view.wanted.copies.flatMap {
+        [$0.settings[setting.key], stored[$0.region]?[setting.key]]
+      }
+      return values.flatMap { setting.synced($0).keys }.distinctNames.map { (setting, $0) }
     }
   }
 
@@ -74,15 +132,18 @@ struct SettingsDiff {
     let sync: PolicySyncReport? = region.namespaces[name]?.sync
     guard view.wanted.syncsPolicies ?? (sync?.regions.isEmpty == false) else { return }
     let startsSync: Bool = copy.reached.contains { sync?.regions.contains($0) != true }
-    for key in copy.overrides where NamespaceSetting(key).isSynced && sync?.overrides.contains(key) != true {
+    for (setting, key) in overriddenKeys(of: copy)
+    where region.namespaces[name]?.overrides(key, of: setting.topic) != true {
       // A region that has its value needs protection only from a change that is about to spread.
-      let isChanging: Bool = try view.copies.contains { copy, region in
-        let present: JSONValue? = try region.settings(of: name)[key]
-        return copy.settings[key].map { $0 != present ?? .null } ?? (plan.prunes && present != nil)
+      let isChanging: Bool = view.copies.contains { copy, region in
+        outcome(of: setting, in: copy, prunes: plan.prunes) != stored[region.name]?[setting.key] ?? .null
       }
       guard isChanging || startsSync && view.wanted.syncsPolicies == true else { continue }
-      let path: String = "\(AdminPath.sync(name))/overrides?key=\(AdminClient.escape(key))"
-      plan.add(.isolation, try RegionChange(region.name, "keep its own \(key) of \(name)", "PUT", path))
+      let topic: String? = setting.topic?.description
+      let path: String =
+        "\(AdminPath.sync(name))/overrides?key=\(AdminClient.escape(key))"
+        + (topic.map { "&topic=\(AdminClient.escape($0))" } ?? "")
+      plan.add(.isolation, try RegionChange(region.name, "keep its own \(key) of \(topic ?? "\(name)")", "PUT", path))
     }
   }
 
@@ -96,11 +157,10 @@ struct SettingsDiff {
     }
     let missing: [String] = copy.reached.filter { !present.contains($0) }
     guard !missing.isEmpty else { return }
-    var shared: NameMap<JSONValue> = [:]
-    for key in copy.overrides where NamespaceSetting(key).isSynced {
-      guard let other = view.copies.first(where: { !$0.copy.overrides.contains(key) }) else { continue }
-      let isPruned: Bool = plan.prunes && !view.holdsData(key)
-      shared[key] = try other.copy.settings[key] ?? (isPruned ? nil : other.region.settings(of: name)[key]) ?? .null
+    let shared: [ApplyPlan.SharedValue] = overriddenKeys(of: copy).compactMap { setting, key in
+      guard let other = view.wanted.copies.first(where: { !$0.overrides.has(setting.key) }) else { return nil }
+      let value: JSONValue? = setting.synced(outcome(of: setting, in: other, prunes: plan.prunes))[key]
+      return ApplyPlan.SharedValue(topic: setting.topic?.description, key: key, value: value ?? .null)
     }
     plan.add(
       .sync, ["\(region.name): sync the policies of \(name) with \(missing.joined(separator: ", "))"],
@@ -115,13 +175,14 @@ struct SettingsDiff {
     }
     let prunes: Bool = plan.prunes
     let undecided: [PolicyComparison.Difference] = PolicyComparison(reports).differences.filter { difference in
+      let setting: NamespaceSetting = NamespaceSetting(synced: difference.key, topic: difference.topic)
       let open: [JSONValue] = difference.values.compactMap { region, value in
-        let isDeclared: Bool = difference.topic == nil && view.wanted.copy(in: region)?.settings[difference.key] != nil
+        let isDeclared: Bool = view.wanted.copy(in: region)?.settings[setting.key] != nil
         return isDeclared ? nil : value
       }
       let stored: Set<JSONValue> = Set(open).subtracting([.null])
-      let isPruned: Bool = difference.topic == nil && prunes && !view.holdsData(difference.key)
-      let discards: Bool = stored.contains { NamespaceSetting(difference.key).expiresSooner($0, than: nil) }
+      let isPruned: Bool = prunes && view.wanted.copies.allSatisfy { $0.manages(setting) } && !holdsData(setting)
+      let discards: Bool = stored.contains { setting.expiresSooner($0, than: nil) }
       return stored.count > 1 || discards && !isPruned && open.contains(.null)
     }
     guard !undecided.isEmpty else { return }

@@ -25,11 +25,16 @@ package struct LeavePlan: Sendable {
   /// - Parameters:
   ///   - others: the regions that a region separates from.
   ///   - namespaces: those to stop replicating; empty to separate the regions entirely.
-  package init(reading regions: [RegionClient], others: (String) -> [String], namespaces: [NamespaceName]) async throws
-  {
+  ///   - countsBacklogs: false leaves the sizes of ``backlogs`` unknown.
+  package init(
+    reading regions: [RegionClient], others: (String) -> [String], namespaces: [NamespaceName],
+    countsBacklogs: Bool = true
+  ) async throws {
     var read: [LeavingRegion] = []
     for region in regions {
-      read.append(try await LeavingRegion(reading: region, others: others(region.name), only: namespaces))
+      read.append(
+        try await LeavingRegion(
+          reading: region, others: others(region.name), only: namespaces, readsLag: countsBacklogs))
     }
     if let unknown = namespaces.first(where: { name in read.allSatisfy { $0.namespaces[name] == nil } }) {
       throw MeshError("namespace \(unknown) does not exist in \(regions.map(\.name).joined(separator: " or "))")

@@ -26,7 +26,7 @@ struct LeavingRegion: Sendable {
 
 extension LeavingRegion {
   /// - Parameter only: the namespaces to leave; empty for all.
-  init(reading region: RegionClient, others: [String], only: [NamespaceName]) async throws {
+  init(reading region: RegionClient, others: [String], only: [NamespaceName], readsLag: Bool = true) async throws {
     struct Sync: Decodable { var regions: [String]? }
     self.init(name: region.name, others: others)
     clusters = try await region.otherMembers()
@@ -52,6 +52,6 @@ extension LeavingRegion {
       issuers[namespace] = try await region.sharedIssuers(of: namespace).keys.sorted()
     }
     // Last, so that it is as close as possible to the end of replication.
-    lag = try await region.find(AdminPath.meridian(["lag"]))
+    if readsLag { lag = try await region.find(AdminPath.meridian(["lag"])) }
   }
 }

@@ -14,6 +14,7 @@ package final class GuestTrust: Sendable {
   /// Loads run one at a time, so that a slow one cannot overwrite the result of a later one.
   private let loading: ConcurrencyLimit = ConcurrencyLimit(1)
   private let applied: NIOLockedValueBox<SharedIssuerStore.Records> = NIOLockedValueBox([:])
+  private let parsed: NIOLockedValueBox<GuestIssuers> = NIOLockedValueBox(GuestIssuers())
   private let observer: NIOLockedValueBox<@Sendable (GuestIssuers) -> Void> = NIOLockedValueBox({ _ in })
 
   package init(_ metadata: any MetadataStore, logger: Logger) { (self.metadata, self.logger) = (metadata, logger) }
@@ -35,9 +36,10 @@ package final class GuestTrust: Sendable {
     try await loading.withSlot { [self] in
       let read: SharedIssuerStore.Records = try await SharedIssuerStore(metadata).read(namespace, logger: logger)
       guard namespace.map({ read[$0] != records[$0] }) ?? (read != records) else { return }
-      let stored: SharedIssuerStore.Records =
-        namespace == nil ? read : records.filter { $0.key != namespace }.merging(read) { $1 }
-      let issuers: GuestIssuers = try await NIOThreadPool.singleton.runIfActive { GuestIssuers(stored) }
+      var stored: SharedIssuerStore.Records = namespace == nil ? read : records
+      if let namespace { stored[namespace] = read[namespace] }
+      let issuers: GuestIssuers = try await issuers(of: stored, changing: namespace)
+      parsed.withLockedValue { $0 = issuers }
       for region in issuers.unreadable {
         logger.error("ignoring unreadable shared credentials", metadata: ["issuer": region])
       }
@@ -45,6 +47,17 @@ package final class GuestTrust: Sendable {
       observer.withLockedValue { $0 }(issuers)
       applied.withLockedValue { $0 = stored }
     }
+  }
+
+  private func issuers(of stored: SharedIssuerStore.Records, changing namespace: NamespaceName?) async throws
+    -> GuestIssuers
+  {
+    if let namespace, let new = stored[namespace], records[namespace, default: [:]].allSatisfy({ new[$0] == $1 }),
+      let extended = parsed.withLockedValue({ $0.extended(to: namespace, with: new) })
+    {
+      return extended
+    }
+    return try await NIOThreadPool.singleton.runIfActive { GuestIssuers(stored) }
   }
 
   private func follow() async {

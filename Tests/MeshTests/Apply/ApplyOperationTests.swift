@@ -131,7 +131,7 @@ import Testing
       "s3ManagedLedgerOffloadBucket": .string("007"), OffloadFields.thresholdBytes: .string("5"),
       OffloadFields.keyID: .string("AKIA"), OffloadFields.keySecret: .string("hunter2"),
     ])
-    let text = try await MeshExport(reading: members()).lines.joined(separator: "\n")
+    let text = try await MeshExport(reading: members(), parse: TopologyFile.spec).lines.joined(separator: "\n")
     #expect(text.contains("\"007\"") && !["AKIA", "hunter2", "***"].contains { text.contains($0) }, "\(text)")
     #expect(try await plan(text, prunes: true).steps == [], "\(text)")
 

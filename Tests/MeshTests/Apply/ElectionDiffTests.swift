@@ -27,7 +27,7 @@ import Testing
         name: own, clusters: [other: ClusterData(), "ap": ClusterData()],
         tenants: ["a": TenantInfo(allowedClusters: ["us", "eu"])],
         namespaces: [name: .init(policies: policies, home: home)],
-        votes: isOn ? [AutoFailoverState(namespace: "a/b", voter: own, vote: vote)] : [])
+        votes: isOn ? ["a/b": AutoFailoverState(namespace: "a/b", voter: own, vote: vote)] : [:])
     }
     let text =
       "regions: { us: {}, eu: {} }\nwitness: ap\nlinks: [{ between: [us, eu] }]\ntenants: { a: {} }\nnamespaces: { a/b: { \(keys) } }"
@@ -41,6 +41,13 @@ import Testing
     let steps = try plan("replicationQuorum: 2, autoFailover: true", isOn: false).steps
     #expect(steps.first?.hasSuffix("eu stays active") == true)
     #expect(steps.dropFirst() == ["turn on replicateSubscriptions of a/b for its automatic failover"])
+  }
+
+  @Test(arguments: [("us", "eu"), ("eu", "us")]) func thePlanNamesTheFirstActiveRegion(first: String, second: String)
+    throws
+  {
+    let steps = try plan("}, a/new: { regions: [\(first), \(second)], replicationQuorum: 2, autoFailover: true").steps
+    #expect(steps.contains { $0.hasSuffix("; \(first) becomes active") })
   }
 
   @Test func electionsAcceptLossBeforeTheQuorumGoes() throws {

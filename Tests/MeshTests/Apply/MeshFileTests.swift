@@ -24,6 +24,9 @@ import Testing
     ("residencyDeny: no, ap", "residencyDeny", .array([.string("ap"), .string("no")])),
     ("schemaCompatibilityStrategy: full-transitive", "schemaCompatibilityStrategy", .string("FULL_TRANSITIVE")),
     ("replicationBandwidth: 8mbit", "replicationBandwidth", .object(["bytesPerSecond": .integer(1_000_000)])),
+    ("compactionThreshold: 10Gi", "compactionThreshold", .integer(10 << 30)),
+    ("singleNamespaceTransactions: on", "singleNamespaceTransactions", .bool(true)),
+    ("properties: { '<<': x }", "property/<<", .string("x")),
     ("properties: { cost: 010 }", "property/cost", .string("010")),
   ])
   func readsValuesAsPeopleWriteThem(line: String, key: String, value: JSONValue) throws {
@@ -42,6 +45,26 @@ import Testing
       #expect(copy.region == "no" && copy.destinations == ["on"])
       #expect(copy.settings["grant/Zoë"] == .array([.string("consume"), .string("produce")]))
     }
+  }
+
+  @Test(arguments: [
+    ("retentionTime: 6M", 6, "`retentionTime: 6M` means 6 minutes, not months"),
+    ("retentionTime: 10080", 168, "`retentionTime: 10080` has no unit, so it means 10080 seconds (168 minutes)"),
+    ("retentionSize: 2097152", -1, "`retentionSize: 2097152` has no unit, so it means 2097152 bytes (2 MiB)"),
+    ("retentionTime: 6m, policies: { messageTTL: 3M }", 6, "`messageTTL: 3M` means 3 minutes, not months"),
+    ("retentionTime: -1, retentionSize: 6M", -1, ""), ("retentionTime: 6 Min, retentionSize: -1", 6, ""),
+  ])
+  func aDoubtfulUnitKeepsItsMeaning(keys: String, minutes: Int, warning: String) throws {
+    let topology = try TopologyFile.parse(applying: Self.head + "    { \(keys) }", file: "f")
+    #expect(topology.namespaces[0].retention?.retentionTimeInMinutes == minutes)
+    #expect(topology.warnings.map { $0.prefix { $0 != ";" } }.joined() == warning)
+  }
+
+  @Test func readsTheSurrogatePairsOfJSON() throws {
+    let text = #"""
+      {"regions": {"us": {}}, "tenants": {"a": {"adminRoles": ["\ud83d\uDE00", "\\ud83d\\ude00"]}}}
+      """#
+    #expect(try spec(text).tenants["a"]?["us"]?.adminRoles == [#"\ud83d\ude00"#, "\u{1F600}"])
   }
 
   @Test func ownKeysWinOverMergedOnes() throws {
@@ -81,6 +104,12 @@ import Testing
     ("    deduplication: on\n    policies: { deduplication: off }", "line 11: `deduplication` is also set"),
     ("    grants: { shop: [prodcue] }", "did you mean `produce`?"),
     ("    grants: { on: [produce] }", "belongs to that region's link"),
+    ("    topicGrants:", "`topicGrants` in namespace acme/orders has no value"),
+    ("    topicGrants: { x/y/t: {} }", "invalid topic `x/y/t`"),
+    ("    topicPolicies: { t: {}, acme/orders/t: {} }", "has persistent://acme/orders/t twice"),
+    ("    topicPolicies: { t-partition-0: {} }", "a partition has no policies"),
+    ("    subscriptionGrants: { s: [] }", "needs a name and roles"),
+    ("    policies: { enforcedResidencyDeny: '' }", "expected a list such as [ap], or []"),
     ("    active: on", "line 10: `active` in namespace acme/orders: the active region is not in the file"),
     ("    autoFailover: { active: on }", "the active region is not in the file"),
     ("    overrides: { eu: {} }", "expected one of no, on"),
