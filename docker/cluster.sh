@@ -262,6 +262,8 @@ roll_cluster() { # region
   quietly with_store etcd clear-alarm || fail "$1: etcd is full; raise ETCD_QUOTA_BYTES, and run the command again"
   roll_members "$1" $(members "bookie broker proxy")
   expect_members "$1"
+  has_tools "$image" || ! with_store members list | grep "accepts revoked tokens" >&2 ||
+    fail "$1 runs $image, which ignores its token revocations; see docs/guides/upgrade.md#roll-back"
 }
 
 all_services() { COMPOSE_PROFILES=tools,observability,object-store compose "$@"; }

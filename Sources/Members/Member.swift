@@ -68,6 +68,8 @@ package struct MemberList: Codable, Equatable, Sendable {
   package var etcdProblem: String?
   /// Why the other members are not listed.
   package var metadataProblem: String?
+  /// The running brokers that are too old to enforce the region's token revocations; nil if there are none.
+  package var acceptRevokedTokens: [String]?
 
   package init(asOfMs: Int64, members: [Member] = []) { (self.asOfMs, self.members) = (asOfMs, members) }
 

@@ -45,7 +45,9 @@ def test_an_upgrade_and_a_rollback(released, tmp_path):
         site.connect(site.run("us", "docker/site.sh add proxy"))
         with site.drill("upgrade etcd"):
             site.run("us", block_with("upgrade-etcd", UPGRADE) + "test -s us.backup")
+        site.run("us", "docker/site.sh revoke --role leaked")
         with site.drill("return to 0.3.0 with etcd 3.5"):
-            site.run("us", f"MERIDIAN_IMAGE={OLD} docker/site.sh roll")
+            printed = site.run("us", f"MERIDIAN_IMAGE={OLD} docker/site.sh roll", codes=(1,), merged=True)
+        assert printed.count("accepts revoked tokens") == 2
         assert "0.3.0" in site.run("us", "docker/site.sh compose exec -T broker-1 meridian --version")
         assert etcd().count(" 3.5.") >= 3

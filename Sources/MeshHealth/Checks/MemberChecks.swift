@@ -20,7 +20,7 @@ struct MemberChecks {
     case .failure(let failure) where failure.httpStatus == 404:
       [
         Finding(
-          .unchecked, .notice, of: subject, "the broker cannot check the region's members",
+          .unchecked, .notice, of: subject, "the broker cannot check the region's members, or refuse revoked tokens",
           remedy: "Upgrade the region.")
       ]
     case .failure(let failure): [unread("\(failure)")]

@@ -22,7 +22,14 @@ package struct MemberSurvey: MemberAuthority {
     (self.store, self.etcd, etcdAddresses) = (store, etcd, ListText.read(url).count)
   }
 
-  package func list() async throws -> MemberList { await survey().list }
+  package func list() async throws -> MemberList {
+    var list: MemberList = await survey().list
+    let old: [Member] = list.members.filter { $0.kind == .broker && $0.version == Roster.unreportedVersion }
+    if !old.isEmpty, try await RevocationStore.hasEntries(in: store.get()) {
+      list.acceptRevokedTokens = old.map(\.name)
+    }
+    return list
+  }
 
   package func judgeStop(of names: [String], oneAtATime: Bool) async throws -> StopVerdict {
     var list: MemberList = await survey().list

@@ -21,7 +21,8 @@ struct MembersCommand: AsyncParsableCommand {
 
     @OptionGroup var options: MemberOptions
     @Flag(help: "Print only the short names of the members that are down.") var down: Bool = false
-    @Flag(help: "Exit with 1 unless every expected member is up.") var check: Bool = false
+    @Flag(help: "Exit with 1 unless every expected member is up, and no broker accepts revoked tokens.") var check:
+      Bool = false
     @OptionGroup var tables: TableOptions = TableOptions(Self.table)
 
     func run() async throws {
@@ -45,9 +46,10 @@ struct MembersCommand: AsyncParsableCommand {
         table.print(tables.layout)
         Output.lines(
           list.etcdAlarms.map { "etcd has raised the alarm \($0); `meridian etcd members` shows the remedy." })
+        Output.lines((list.acceptRevokedTokens ?? []).map { "broker \($0) accepts revoked tokens; upgrade it." })
       }
       guard unread.isEmpty else { throw CommandFailure(lines: ["the list is incomplete:"] + unread) }
-      if check, !isWhole { throw ExitCode(1) }
+      if check, !isWhole || list.acceptRevokedTokens != nil { throw ExitCode(1) }
     }
   }
 

@@ -53,6 +53,7 @@ struct MetadataCommand: AsyncParsableCommand {
     func run() async throws {
       let url: String = try MetadataCommand.url(to, "--to")
       try await tls.restore(MetadataCommand.read(file), url)
+      Output.note("Tokens and grants that were revoked after this dump are valid again; revoke them again.\n")
     }
   }
 

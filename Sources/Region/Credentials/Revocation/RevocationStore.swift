@@ -69,6 +69,10 @@ final class RevocationStore: Sendable {
     try await load()
   }
 
+  static func hasEntries(in metadata: any MetadataStore) async throws -> Bool {
+    try !decode(await metadata.get(key)).entries.isEmpty
+  }
+
   private func follow() async {
     while !Task.isCancelled {
       await logger.attempt("watch token revocations", level: .debug) {
