@@ -137,7 +137,7 @@ let targets: [Target] = [
 
   // Floor 8
   floor("Verification", ["COpenSSL", "Catalog", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
-  floor("Failover", ["Catalog", "Election", "LogModel", "Statistics"] + ground, cold),
+  floor("Failover", ["Catalog", "Election", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
   floor(
     "Subscriptions",
     ["Access", "Catalog", "Compaction", "MetadataStore", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,

@@ -91,6 +91,13 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case missedIntentLedger = "meridian.intents.missed.ledger"
   case missedIntentEntry = "meridian.intents.missed.entry"
   case missedIntentEpoch = "meridian.intents.missed.epoch"
+  case doubtedAfterLedger = "meridian.intents.doubted.*.afterLedger"
+  case doubtedAfterEntry = "meridian.intents.doubted.*.afterEntry"
+  case doubtedThroughLedger = "meridian.intents.doubted.*.throughLedger"
+  case doubtedThroughEntry = "meridian.intents.doubted.*.throughEntry"
+  /// The end of a region's skipped gap, until it is known which messages its transactions may have consumed.
+  case unboundedGapLedger = "meridian.intents.gap.*.ledger"
+  case unboundedGapEntry = "meridian.intents.gap.*.entry"
   case admittedEpoch = "meridian.order.*"
   case quorumRegions = "meridian.quorum.regions"
   case quorumMaxLagMs = "meridian.quorum.maxLagMs"

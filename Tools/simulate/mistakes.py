@@ -536,8 +536,16 @@ TRANSACTION_RULES: dict[int, list[Mistake]] = {
             "if ON { return parts.contains(where: isReleasable) }; @",
         ),
     ],
+    24: [
+        (
+            "txn: a refill follows the outcomes of its source",
+            "TransactionRule",
+            "guard let order, order.region == region",
+            "@, !ON",
+        ),
+    ],
 }
-TRANSACTION_PLOTS: int = 24
+TRANSACTION_PLOTS: int = 25
 
 INDEX_PAGES: list[Mistake] = [
     (

@@ -22,6 +22,12 @@ struct OrphanAdoption: Sendable {
     /// The subscription that keeps them, and from which they can be read.
     var subscription: String
     var dryRun: Bool
+    /// The topics that must be reloaded, because a transaction now ends differently there.
+    var correctedTopics: [String]
+    /// Those whose orphaned ledgers have other parts of committed transactions.
+    var incompleteTopics: [String]
+    /// The transactions that are aborted because their outcome is unknown.
+    var abortedTransactions: [String]
   }
 
   private struct Part {
@@ -35,6 +41,7 @@ struct OrphanAdoption: Sendable {
   let topic: TopicName
   let subscription: String
   let isDryRun: Bool
+  let allowsLoss: Bool
 
   private var operations: LedgerOperator { search.operations }
 
@@ -51,22 +58,34 @@ struct OrphanAdoption: Sendable {
     guard try await !TopicLog.hasCursor(subscription, of: topic.storagePath, in: operations.metadata) else {
       throw AdminFailure(409, "Subscription \(subscription) already exists on \(topic); choose another name")
     }
+    let all: [OrphanSearch.Found] = try await search.all()
+    let chosen: [OrphanSearch.Found] = try await chosen(among: all, source, ids)
+    let survey: AdoptionSurvey = try await AdoptionSurvey(of: source, adopting: chosen, among: all, operations)
+    guard !chosen.isEmpty || !survey.correctedTopics.isEmpty else {
+      throw AdminFailure(404, "No orphaned ledgers found for \(source)")
+    }
+    if !allowsLoss, let refusal: String = survey.refusal { throw AdminFailure(409, refusal) }
     var parts: [Part] = []
-    for found in try await chosen(source, ids) { parts.append(try await settle(found)) }
+    for found in chosen { parts.append(try await settle(found)) }
     parts = try await withoutRepetition(parts)
-    guard !parts.isEmpty else {
+    guard !parts.isEmpty || chosen.isEmpty else {
       throw AdminFailure(
         404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
     }
-    if !isDryRun { try await give(parts) }
+    if !isDryRun {
+      try await survey.store()
+      try await give(parts)
+    }
     return Outcome(
       topic: topic.description,
       ledgers: parts.map { .init(ledgerId: $0.id, entries: $0.last + 1, length: $0.length) },
-      subscription: subscription, dryRun: isDryRun)
+      subscription: subscription, dryRun: isDryRun, correctedTopics: survey.correctedTopics,
+      incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description))
   }
 
-  private func chosen(_ source: TopicName, _ ids: Set<LedgerID>?) async throws -> [OrphanSearch.Found] {
-    let all = try await search.all()
+  private func chosen(among all: [OrphanSearch.Found], _ source: TopicName, _ ids: Set<LedgerID>?) async throws
+    -> [OrphanSearch.Found]
+  {
     let chosen = all.filter { found in
       guard let ids else { return found.report.topic.map { Name($0) } == Name(source.description) }
       return ids.contains(found.report.ledgerId)
@@ -74,7 +93,6 @@ struct OrphanAdoption: Sendable {
     if let missing = ids?.subtracting(chosen.map(\.report.ledgerId)).min() {
       throw AdminFailure(404, "Ledger \(missing) is not orphaned")
     }
-    guard !chosen.isEmpty else { throw AdminFailure(404, "No orphaned ledgers found for \(source)") }
     for (one, next) in zip(chosen, chosen.dropFirst()) where one.report.ledgerId == next.report.ledgerId {
       throw AdminFailure(
         409,

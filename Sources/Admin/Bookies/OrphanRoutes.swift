@@ -32,12 +32,13 @@ struct OrphanRoutes {
       let wish = request.isBodyEmpty ? nil : try request.json(Wish.self, "{\"ledgers\": [7, 8]}")
       let adoption = OrphanAdoption(
         search: try await Self.search(services), topic: topic,
-        subscription: request.query["subscription"] ?? Self.subscription, isDryRun: try request.flag("dry_run"))
+        subscription: request.query["subscription"] ?? Self.subscription, isDryRun: try request.flag("dry_run"),
+        allowsLoss: try request.flag("allow_loss"))
       return try .json(try await adoption.run(of: source, only: wish?.ledgers.map { Set($0) }))
     }
   }
 
-  /// The bookies of this process look now, the others have looked when they last collected garbage.
+  /// The bookies of this process look now, the others have looked when they started or last collected garbage.
   private static func search(_ services: BookieAdminServices) async throws -> OrphanSearch {
     for bookie in services.sources.bookies where bookie.isRunning { try await bookie.collectGarbage() }
     return OrphanSearch(operations: try services.operations)

@@ -53,11 +53,7 @@ actor GarbageCollector {
     defer { end() }
     let start = storage.environment.now()
     let local = storage.ledgerIDs
-    let metadata = metadata
-    let missing = Set(
-      try await filter(Self.unlisted(local, in: metadata)) { try await metadata.get("/ledgers/\($0)") == nil })
-    // Who deletes a ledger says so before.
-    let deleted = try await DeletedLedgers.among(missing, in: metadata)
+    let (missing, deleted) = try await withoutMetadata(among: local)
     let spent = (storage.environment.now() - start).nanoseconds
     let rest = missing.subtracting(deleted)
     let total = local.count - deleted.count
@@ -87,6 +83,26 @@ actor GarbageCollector {
     reclaimIfShort()
     await tell(orphans, isMass: isMass)
     return gone.count
+  }
+
+  /// Reports the orphans and deletes nothing. Bookies are restarted after a restore, and adoption must not wait for a round.
+  private func reportOrphans() async throws {
+    let local: [Int64] = storage.ledgerIDs
+    guard !local.isEmpty else { return }
+    let (missing, deleted): (Set<Int64>, Set<Int64>) = try await withoutMetadata(among: local)
+    let orphans: [OrphanedLedgers.Ledger] = storage.orphans(among: missing.subtracting(deleted))
+    guard !orphans.isEmpty, told == nil else { return }
+    storage.state.withLockedValue { $0.statistics.orphanedLedgers = orphans.count }
+    await tell(orphans, isMass: massGuard.isMuch(orphans.count, of: local.count - deleted.count))
+  }
+
+  private func withoutMetadata(among local: [Int64]) async throws -> (missing: Set<Int64>, deleted: Set<Int64>) {
+    let metadata = metadata
+    let missing = Set(
+      try await filter(Self.unlisted(local, in: metadata)) { try await metadata.get("/ledgers/\($0)") == nil })
+    // Who deletes a ledger says so before.
+    let deleted = try await DeletedLedgers.among(missing, in: metadata)
+    return (missing, deleted)
   }
 
   private func reclaimIfShort() {
@@ -159,6 +175,11 @@ actor GarbageCollector {
     let rare = storage.configuration.overReplicatedLedgerInterval
     var last = storage.environment.now()
     var spent: TimeAmount = .zero
+    do { try await reportOrphans() } catch {
+      if !Task.isCancelled {
+        logger.warning("failed to scan for orphaned ledgers; retrying later", metadata: ["error": "\(error)"])
+      }
+    }
     while !Task.isCancelled {
       do {
         // While space is short, rounds come as often as the disks are checked, but take at most a tenth of the time.

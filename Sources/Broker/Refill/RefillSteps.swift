@@ -69,6 +69,14 @@ final class RefillSteps: Sendable {
       try TextLimits.check(subscription.properties, "subscription properties")
       answer.note = try await topics.existingTopic(name).restore(subscription, from: region)
       if order.topic != nil { try await saved.remove(subscription.name) }
+    case .examine(let question, let position):
+      answer.evidence = try await topicIfPresent(name)?.examine(question, after: position)
+    case .hide(let id, let transactions):
+      try await requirePreparation(id, of: name, mustCover: false)
+      try await topicIfPresent(name)?.hide(transactions)
+    case .keepInputs(let id, let inputs, let region):
+      try await requirePreparation(id, of: name)
+      try await topics.existingTopic(name).keep(inputs, reportedBy: region)
     }
     return answer
   }
@@ -111,11 +119,11 @@ final class RefillSteps: Sendable {
   }
 
   @discardableResult
-  private func requirePreparation(_ id: Int64, of name: TopicName) async throws -> RefillOrder {
+  private func requirePreparation(_ id: Int64, of name: TopicName, mustCover: Bool = true) async throws -> RefillOrder {
     guard let order = try await context.policies.policies(for: name.namespace).refill, order.id == id,
       order.isPreparing,
       order.region == context.policies.localCluster,
-      try order.covers(name) || order.topic.map({ try TopicName($0).partitionedTopic }) == name
+      try !mustCover || order.covers(name) || order.topic.map({ try TopicName($0).partitionedTopic }) == name
     else { throw BrokerError(.preconditionFailed, "Refill order \(id) is not preparing topic \(name)") }
     return order
   }

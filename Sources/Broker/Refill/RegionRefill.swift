@@ -15,7 +15,8 @@ package struct RegionRefill: RefillSite {
   package func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
     var state: RefillState = try await confirmedState(of: namespace)
     state.refilled = broker.policies.cachedPolicies(for: namespace)?.refilled
-    state.epoch = broker.resolver.home(of: namespace).epoch
+    let home: NamespaceHome = broker.resolver.home(of: namespace)
+    (state.epoch, state.activeRegion, state.followsVerdicts) = (home.epoch, home.region, true)
     guard target != broker.policies.localCluster else { return state }
     guard broker.policies.cachedCluster(target)?.hasNoAddress == false else {
       state.linkProblem = "it has no link to \(target)"

@@ -29,6 +29,10 @@ public struct RefillOrder: Codable, Hashable, Sendable {
   public var stage: Stage?
   /// Only in a request to the target: the incarnations of other regions that it records as refilled.
   public var inherited: [String: String]?
+  /// The transactions that the target stores as void, although a source may show them.
+  package var voidTransactions: TransactionRanges?
+  /// Those that it shows, although a source hides them.
+  package var committedTransactions: TransactionRanges?
 
   /// An order of its parts.
   public init(

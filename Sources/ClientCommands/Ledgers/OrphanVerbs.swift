@@ -12,7 +12,7 @@ enum OrphanVerbs {
       discussion: """
         If a topic's record in the metadata store is lost, bookies keep its ledgers until you re-attach them \
         (`meridian ledgers adopt`) or delete them (`meridian bookie gc --confirm`). Bookies in other processes report \
-        the result of their last garbage collection, which runs every gcWaitTime.
+        them when they start, and after each garbage collection.
 
         TOPIC is unknown for ledgers written by early versions of Meridian; identify those by their producer and \
         publish time.
@@ -37,7 +37,8 @@ enum OrphanVerbs {
         let found = try await session.send(.get(LedgersCommand.path("ledger/orphaned"), query: query))["ledgers"]
         if options.json { return try JSONOutput.print(found) }
         guard !found.array.isEmpty else {
-          return print("No orphaned ledgers found. Each bookie checks for them during garbage collection.")
+          return print(
+            "No orphaned ledgers found. Each bookie checks for them at its start and during garbage collection.")
         }
         var table = Self.table
         for ledger in found.array {
@@ -73,6 +74,10 @@ enum OrphanVerbs {
         with that subscription, or move another one there with `meridian subscriptions reset-cursor`. Adopted \
         messages are not replicated to other regions.
 
+        A transaction is committed in all its topics if any of them has its commit marker. The command therefore also \
+        reads the other topics' recent and orphaned ledgers, and reloads the topics that it corrects. For a topic \
+        without orphaned ledgers, it does only that.
+
         Example: meridian ledgers adopt demo/orders/created --dry-run
         Example: meridian ledgers adopt demo/orders/restored --of demo/orders/created
         Example: meridian ledgers adopt demo/orders/created --ledgers 7,8,12
@@ -88,6 +93,11 @@ enum OrphanVerbs {
         "Ids of the orphaned ledgers to attach, regardless of which topic they belonged to.", valueName: "ids"))
     var ledgers: String?
     @Option(help: "Name of the subscription created to retain the adopted messages.") var subscription = "adopted"
+    @Flag(
+      help:
+        "Continue even if an unreadable ledger may have a transaction's commit. Such transactions are aborted and listed."
+    )
+    var allowLoss: Bool = false
     @Flag(help: "Run all checks without changing anything.") var dryRun = false
     @OptionGroup var tables: TableOptions = TableOptions(Self.table)
 
@@ -105,11 +115,15 @@ enum OrphanVerbs {
     func run() async throws {
       try await options.withSession("Checking the ledgers", timeout: .seconds(24 * 3600)) { session in
         var query = [("topic", topic.name), ("subscription", subscription), ("dry_run", "\(dryRun)")]
+        if allowLoss { query.append(("allow_loss", "true")) }
         if let of { query.append(("of", of.name)) }
         let body = ids.map { JSONValue.object(["ledgers": .array($0.map { .integer($0) })]) }
         let answer = try await session.send(.put(LedgersCommand.path("ledger/adopt"), query: query, body))
-        if !dryRun { await reload(session) }
+        let corrected: [TopicArgument] = try answer["correctedTopics"].array.map { try TopicArgument(reading: $0.text) }
+        for changed in [topic] + corrected where !dryRun { await reload(changed, session) }
         if options.json { return try JSONOutput.print(answer) }
+        defer { printTransactions(answer) }
+        guard !answer["ledgers"].array.isEmpty else { return print("\(topic.name) has no orphaned ledgers") }
         var table = Self.table
         for ledger in answer["ledgers"].array {
           table.add(ledger["ledgerId"].text, ledger["entries"].text, ledger["length"].bytesText)
@@ -122,14 +136,28 @@ enum OrphanVerbs {
       }
     }
 
+    private func printTransactions(_ answer: JSONValue) {
+      let verb: String = dryRun ? "would be" : "were"
+      for (field, text) in [
+        ("abortedTransactions", "these transactions \(verb) aborted, because their outcome is unknown"),
+        (
+          "correctedTopics",
+          "transactions \(verb) corrected in these topics; reset the subscriptions that have passed them"
+        ),
+        ("incompleteTopics", "adopt these topics too, because they have other parts of committed transactions"),
+      ] where !answer[field].array.isEmpty {
+        print("\(text): \(answer[field].array.map(\.text).joined(separator: ", "))")
+      }
+    }
+
     /// The broker opens the topic anew, and finds them.
-    private func reload(_ session: AdminSession) async {
+    private func reload(_ topic: TopicArgument, _ session: AdminSession) async {
       do {
         try await session.send(.put("\(topic.path)/unload"))
       } catch let error as AdminClientError where error.status == 404 {
         // Nobody has it open, or no broker is here: then it gives the topic up when it next writes its record.
       } catch {
-        Output.note("the topic could not be reloaded: \(error); unload it with `meridian topics unload`\n")
+        Output.note("\(topic.name) could not be reloaded: \(error); unload it with `meridian topics unload`\n")
       }
     }
   }

@@ -20,6 +20,8 @@ struct RefillReport: Encodable {
   private var bytes: Int64?
   private var changes: [String] = []
   private var warnings: [String] = []
+  /// The transactions that `--allow-loss` accepts.
+  private var transactionsWithoutVerdict: [String]?
 
   init(_ request: RefillRequest, region: String) {
     (namespace, topic, self.region) = (request.namespace.description, request.topic?.description, region)
@@ -31,6 +33,7 @@ struct RefillReport: Encodable {
     let plan: RefillPlan = proposal.plan
     (order, topics, subscriptions, bytes) = (plan.order, plan.topics.count, plan.subscriptionCount, plan.bytes)
     (changes, warnings) = (proposal.changes.steps, proposal.findings.map(\.text))
+    if case let ids = plan.verdicts.unknownIDs, !ids.isEmpty { transactionsWithoutVerdict = ids }
   }
 
   func lines(of proposal: RefillRequest.Proposal) -> [String] {

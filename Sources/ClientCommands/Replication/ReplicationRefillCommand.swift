@@ -19,6 +19,9 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
       each region. A region that was started with --closed opens to clients when its
       last namespace is refilled.
 
+      Transactions that are void in the active region stay void, even if a source
+      shows them.
+
       Examples:
         meridian replication refill acme/orders --region us
         meridian replication refill acme/orders --region us --lost ap --rate 100M --yes
@@ -49,6 +52,11 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   var replicatedSubscriptionsOnly: Bool = false
   @Option(help: ArgumentHelp("How long to wait without progress before exiting with an error.", valueName: "duration"))
   var maxStall: String = "5m"
+  @Flag(
+    help:
+      "Continue even if the active region's verdict on a transaction is unknown. Such transactions are listed, and may be restored in part."
+  )
+  var allowLoss: Bool = false
   @Flag(help: "Do not open a region that was started with --closed.") var keepClosed: Bool = false
   @Flag(help: "End the refill in progress, and admit producers. Restored messages stay.") var cancel: Bool = false
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
@@ -86,6 +94,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
     (request.lost, request.omitted) = (Arguments.items(lost), Arguments.items(without))
     (request.bytesPerSecond, request.allowsProducers) = (rate.map { Int64($0.bytes) }, allowProducers)
     (request.options.replaces, request.options.copiesAllSubscriptions) = (replace, !replicatedSubscriptionsOnly)
+    request.options.allowsLoss = allowLoss
     return request
   }
 

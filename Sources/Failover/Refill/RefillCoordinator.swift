@@ -39,6 +39,12 @@ package struct RefillCoordinator: Sendable {
   package func plan(_ order: RefillOrder, _ options: RefillPlan.Options = RefillPlan.Options()) async throws
     -> RefillPlan
   {
+    let plan: RefillPlan = try await survey(order, options)
+    guard plan.refusal == nil else { return plan }
+    return plan.following(try await VerdictInquiry(namespace: namespace, sites: sites, plan: plan).run())
+  }
+
+  private func survey(_ order: RefillOrder, _ options: RefillPlan.Options) async throws -> RefillPlan {
     let state: RefillState = try await site(target).refillState(of: namespace, to: target)
     var copies: [TopicName: RefillPlan.Copies] = [:]
     for region in (state.hasNamespace ? [target] : []) + senders {
@@ -163,7 +169,7 @@ package struct RefillCoordinator: Sendable {
 
   /// Messages and subscriptions can have arrived since the plan was made.
   private func replan(_ confirmed: RefillPlan) async throws -> RefillPlan {
-    let current: RefillPlan = try await plan(confirmed.order, confirmed.options)
+    let current: RefillPlan = try await survey(confirmed.order, confirmed.options).following(confirmed.verdicts)
     guard let refusal = current.refusal else { return current }
     // An earlier run may have deleted a copy, and a new message there would keep its history out.
     if confirmed.stored == nil { _ = try await cancel() }
@@ -182,7 +188,7 @@ package struct RefillCoordinator: Sendable {
       discards = plan.topics.map { RefillStep($0.name, .discard(order: confirmed.order.id)) }
     }
     var notes: [String] = []
-    for steps in [discards, plan.creations, plan.subscriptionSteps] {
+    for steps in [plan.hidingSteps, discards, plan.creations, plan.verdicts.inputSteps, plan.subscriptionSteps] {
       let answers: [RefillAnswer] = try await site(target).require(steps, in: namespace, of: target)
       notes += zip(steps, answers).compactMap { step, answer in answer.note.map { "\(step.topic): \($0)" } }
     }

@@ -10,6 +10,8 @@ package struct RefillPlan: Sendable {
     package var copiesAllSubscriptions: Bool = true
     /// The regions that neither send nor count as lost.
     package var omitted: [String] = []
+    /// Whether the refill continues although the verdict on a transaction is unknown.
+    package var allowsLoss: Bool = false
 
     package init() {}
   }
@@ -27,7 +29,8 @@ package struct RefillPlan: Sendable {
     var ordered: [(key: String, value: RefillTopic)] { sources.sorted { $0.key < $1.key } }
   }
 
-  package let order: RefillOrder
+  package private(set) var order: RefillOrder
+  package private(set) var verdicts: RefillVerdicts = RefillVerdicts()
   package let topics: [Copies]
   /// The order that the target has from an earlier run.
   package let stored: RefillOrder?
@@ -50,6 +53,12 @@ package struct RefillPlan: Sendable {
     topics = copies.filter { topic in
       topic.sources.values.contains { !$0.excludesTarget || $0.watermarks.contains { $0.region == order.region } }
     }
+  }
+
+  func following(_ verdicts: RefillVerdicts) -> RefillPlan {
+    var plan: RefillPlan = self
+    (plan.order, plan.verdicts) = (verdicts.applied(to: order), verdicts)
+    return plan
   }
 
   /// False once an earlier run has created the topics. Their entries then come from the refill itself.
@@ -85,7 +94,8 @@ package struct RefillPlan: Sendable {
       }
       if let refusal = refusal(toReplace: own, of: topic) { return refusal }
     }
-    return nil
+    guard !options.allowsLoss, let doubt = verdicts.doubt(in: target) else { return nil }
+    return "\(doubt). Include the active region if it has a copy, or add --allow-loss"
   }
 
   private func refusal(toReplace own: RefillTopic, of topic: Copies) -> String? {
@@ -121,7 +131,7 @@ package struct RefillPlan: Sendable {
   /// What the operator should know before confirming.
   package var warnings: [String] {
     let target: String = order.region
-    var lines: [String] = []
+    var lines: [String] = verdicts.warnings(in: target)
     func warn(_ text: String, where applies: (Copies) -> Bool) {
       let names: [TopicName] = topics.filter(applies).map(\.name)
       guard !names.isEmpty else { return }
@@ -139,14 +149,6 @@ package struct RefillPlan: Sendable {
           } == true
         }
       }
-    }
-    if combinesCopies {
-      warn(
-        "A region that a forced failover left behind keeps transactions that are void elsewhere. Unless all the copies "
-          + "that this refill combines agree, \(target) can show only a part of such a transaction. To avoid that, refill "
-          + "the whole namespace into an empty region, and use --without for the regions that were left behind. "
-          + "This affects"
-      ) { $0.target?.mayHaveVoidOutput == true || $0.sources.values.contains { $0.mayHaveVoidOutput == true } }
     }
     guard needsPreparation else { return lines }
     if replaces {
@@ -173,12 +175,6 @@ package struct RefillPlan: Sendable {
     return lines
   }
 
-  /// Whether the target's topics can end up with different regions' views of one transaction.
-  private var combinesCopies: Bool {
-    order.topic != nil || Set(topics.flatMap(\.sources.keys)).count > 1
-      || needsPreparation && topics.contains { $0.target?.isUnused == false }
-  }
-
   /// The origins whose messages the sources hold.
   package var origins: Set<String> { Set(topics.lazy.flatMap(\.sources.values).flatMap(\.watermarks).map(\.region)) }
 
@@ -197,6 +193,11 @@ package struct RefillPlan: Sendable {
           order: order.id, partitions: copies.map(\.partitions).max() ?? 0,
           schemas: copies.map(\.schemas).max { $0.count < $1.count } ?? [], replacesSchemas: replaces && isWhole))
     }
+  }
+
+  var hidingSteps: [RefillStep] {
+    let void: TransactionRanges = TransactionRanges(verdicts.void)
+    return verdicts.toHide.keys.sorted().map { RefillStep($0, .hide(order: order.id, transactions: void)) }
   }
 
   var subscriptionSteps: [RefillStep] {

@@ -29,6 +29,9 @@ package struct RefillState: Codable, Hashable, Sendable {
   package var refilled: [String: String]?
   /// The failover epoch of the namespace; nil from a release whose streams do not take turns.
   package var epoch: Int?
+  package var activeRegion: String?
+  /// Nil from a release that ignores an order's verdicts on transactions.
+  package var followsVerdicts: Bool?
   /// The brokers that have not confirmed the stored order, with the reasons.
   package var pending: [String] = []
 

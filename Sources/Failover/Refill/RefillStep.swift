@@ -20,6 +20,12 @@ package struct RefillStep: Codable, Hashable, Sendable {
     case create(order: Int64, partitions: Int, schemas: [RefillTopic.Schema], replacesSchemas: Bool)
     /// In the target: creates a subscription of the region `from`.
     case subscribe(order: Int64, subscription: RefillTopic.Subscription, from: String)
+    /// Reads what the topic's history says about transactions, from after a position.
+    case examine(question: TransactionEvidence.Question, after: Position)
+    /// In the target: hides transactions in any topic of the namespace.
+    case hide(order: Int64, transactions: TransactionRanges)
+    /// In the target: ignores the acknowledgements of these messages that the region `from` reports.
+    case keepInputs(order: Int64, inputs: [TransactionEvidence.Input], from: String)
   }
 
   /// The most steps in one call, and so the most topics that a refill loads at a time.
@@ -46,6 +52,8 @@ package struct RefillAnswer: Codable, Hashable, Sendable {
   package var topic: RefillTopic?
   /// For `savedSubscriptions`.
   package var subscriptions: [RefillTopic.Subscription]?
+  /// For `examine`; nil if the topic does not exist.
+  package var evidence: TransactionEvidence?
 
   package init(isDone: Bool = true, problem: String? = nil) { (self.isDone, self.problem) = (isDone, problem) }
 }
@@ -126,6 +134,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package var hasLoss: Bool?
   /// True if it has had transactions, and the namespace a failover that may have made some void in only some regions.
   package var mayHaveVoidOutput: Bool?
+  /// True if it has had transactions.
+  package var hasTransactions: Bool?
   /// The regions that it is replicated to.
   package var destinations: [String] = []
   /// Whether the topic's own list of regions leaves out the target.

@@ -54,7 +54,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   private var transactionRule: TransactionRule {
     TransactionRule(
       peer: stream?.carriesTransactions != false ? .capable : hasSentParts ? .lapsed : .incapable,
-      historyThrough: state.permit.history)
+      historyThrough: state.permit.history
+    ).following(topic.refillOrder, to: route.destination)
   }
 
   /// The entry whose transaction the lane waits for.

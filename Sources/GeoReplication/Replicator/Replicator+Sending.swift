@@ -211,6 +211,7 @@ extension Replicator {
       origin?.hasChain = true
       origin?.grantEpoch = grantEpoch
       origin?.publishEpoch = header.brokerEntryMetadata?.localEpoch ?? 0
+      origin?.fillsHole = header.brokerEntryMetadata?.fillsHole == true
       origin?.missing = chain.missing(
         between: previous, and: position, gaps: state.remote.gaps,
         isFirst: facts.localMessages == UInt64(clamping: facts.messages) + (transactions?.sent.leadingMessages ?? 0))

@@ -35,7 +35,7 @@ extension Replicator: TransactionCarrier {
   var transactionRule: TransactionRule {
     var rule: TransactionRule = sender.sent.rule(isCapable: peerHasTransactions != false)
     rule.historyThrough = transactionHistory
-    return rule
+    return rule.following(topic.refillOrder, to: link.remote)
   }
 
   private var sender: TransactionSender {

@@ -1,3 +1,5 @@
+import Catalog
+import Failover
 import PulsarWire
 import TopicLog
 import Transactions
@@ -40,6 +42,16 @@ struct TransactionRule: Sendable, Equatable {
   var peer: Peer
   /// The entries up to here are history. The other parts of their transactions may have been trimmed long ago.
   var historyThrough: Position = .earliest
+  /// A refill's verdicts, which take precedence over the sender's outcomes.
+  private(set) var void: TransactionRanges?
+  private(set) var committed: TransactionRanges?
+
+  func following(_ order: RefillOrder?, to region: String) -> TransactionRule {
+    guard let order, order.region == region else { return self }
+    var rule: TransactionRule = self
+    (rule.void, rule.committed) = (order.voidTransactions, order.committedTransactions)
+    return rule
+  }
 
   /// - Parameter disposition: in the sender's region.
   func treatment(of entry: Entry, _ disposition: @autoclosure () -> TransactionDisposition) -> Treatment {
@@ -48,7 +60,11 @@ struct TransactionRule: Sendable, Equatable {
       if peer == .capable { return .sendWithID }
       if peer == .lapsed { return .waitForPeer }
     }
-    guard !entry.isRecord, !entry.isVoid else { return .skip }
+    guard !entry.isRecord else { return .skip }
+    // The receiver stores it as void, which `verify` and later refills can see.
+    if void?.contains(entry.id) == true { return peer == .capable && !entry.isInView ? .sendWithID : .skip }
+    if committed?.contains(entry.id) == true { return .sendPlain }
+    guard !entry.isVoid else { return .skip }
     switch disposition() {
     case .undecided: return .wait
     case .committed: return .sendPlain

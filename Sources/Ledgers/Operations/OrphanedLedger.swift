@@ -38,7 +38,7 @@ public struct OrphanedLedger: Hashable, Sendable {
 
 extension LedgerOperator {
   /// The ledgers that bookies hold and that no metadata name, though nobody deleted them, in the order of their ids. Bookies
-  /// tell of them when they look for garbage.
+  /// tell of them when they start, and when they look for garbage.
   public func orphanedLedgers() async throws -> [OrphanedLedger] {
     let store = client.marks.store
     var found: [LedgerID: [OrphanedLedger]] = [:]
@@ -65,6 +65,17 @@ extension LedgerOperator {
       if try await store.get(LedgerMetadataStore.key(id)) == nil { orphans += found[id] ?? [] }
     }
     return orphans
+  }
+
+  /// The last segment of an open ledger, to be read like an orphan; nil if the ledger is closed. Other reads stop before the
+  /// entries whose acknowledgement the bookies have not heard of.
+  package func openEnd(of id: LedgerID) async throws -> OrphanedLedger? {
+    let ledger: LedgerMetadata = try await client.ledgerMetadata(id)
+    guard ledger.state != .closed else { return nil }
+    var tail: OrphanedLedger = OrphanedLedger(
+      ledgerID: id, bookies: ledger.lastSegment.ensemble, lastEntry: -1, key: [])
+    tail.lastEntry = try await end(of: tail, fences: false).last
+    return tail
   }
 
   /// Those of the entries that some bookie has whole. Throws ``LedgerError/dataUnavailable(_:)`` if one that may have what the

@@ -25,6 +25,8 @@ public struct BrokerEntryMetadataView: Hashable, Sendable {
   public var isVoid: Bool = false
   /// Whether the entry's transaction is replicated before it is decided, so that each region applies all or none of it.
   public var isAtomic: Bool = false
+  /// Whether a local entry reuses the sequence ID of an aborted message, below its producer's last ID.
+  public var fillsHole: Bool = false
 
   /// The failover epoch in which the entry was published, in any region; 0 before the first failover, or if it is not known.
   public var publishEpoch: Int { Int(origin?.publishEpoch ?? localEpoch) }
@@ -92,6 +94,7 @@ extension BrokerEntryMetadataView {
           coordinator: metadata.transaction?.coordinator ?? 0, number: try reader.varint())
       case 8064: metadata.isVoid = try reader.bool()
       case 8072: metadata.isAtomic = try reader.bool()
+      case 8120: metadata.fillsHole = try reader.bool()
       default: try reader.skip(tag)
       }
     }
@@ -113,6 +116,7 @@ extension BrokerEntryMetadataView {
       if isVoid { size += ProtobufSize.field(8064, true) }
       if isAtomic { size += ProtobufSize.field(8072, true) }
     }
+    if fillsHole { size += ProtobufSize.field(8120, true) }
     return size
   }
 
@@ -134,5 +138,6 @@ extension BrokerEntryMetadataView {
       if isVoid { writer.field(8064, true) }
       if isAtomic { writer.field(8072, true) }
     }
+    if fillsHole { writer.field(8120, true) }
   }
 }

@@ -9,6 +9,7 @@ package struct EntrySummary {
   package private(set) var localEpoch: UInt32 = 0
   /// Whether the entry is a message or a record of a transaction.
   package private(set) var isTransactional: Bool = false
+  fileprivate var fillsHole: Bool = false
   private var stamp: MessageFacts.Place = MessageFacts.Place()
 
   /// Nil for an entry that is malformed or unusual. ``EntryHeader`` reads those, or says what is wrong.
@@ -29,6 +30,7 @@ package struct EntrySummary {
         case 8056:
           isTransactional = true
           try reader.skip(tag)
+        case 8120: fillsHole = try reader.bool()
         default: try reader.skip(tag)
         }
       }
@@ -64,7 +66,8 @@ package struct OrdinaryEntry {
     var reader: ProtobufReader = .init(UnsafeRawBufferPointer(rebasing: entry[summary.layout.metadata]))
     do { try facts.read(&reader) } catch { return nil }
     let version: Range<Int> = facts.schemaVersionPlace.range ?? 0..<0
-    guard !summary.isTransactional, !facts.hasReplicateTo, !facts.hasTransaction, facts.markerType == nil,
+    guard !summary.isTransactional, !summary.fillsHole, !facts.hasReplicateTo, !facts.hasTransaction,
+      facts.markerType == nil,
       facts.isReplicated == summary.hasOrigin, version.isEmpty || version.count == 8
     else { return nil }
     bytes = entry

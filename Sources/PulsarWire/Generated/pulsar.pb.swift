@@ -751,6 +751,10 @@ public struct ProtoMeridianOrigin: Message {
   public var publishEpoch: UInt32 { get { _publishEpoch ?? 0 } set { _publishEpoch = newValue } }
   public var hasPublishEpoch: Bool { _publishEpoch != nil }
   public mutating func clearPublishEpoch() { _publishEpoch = nil }
+  /// The entry reuses the sequence ID of an aborted message, and has not lowered its producer's last ID in the origin.
+  public var fillsHole: Bool { get { _fillsHole ?? false } set { _fillsHole = newValue } }
+  public var hasFillsHole: Bool { _fillsHole != nil }
+  public mutating func clearFillsHole() { _fillsHole = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _region: String?
@@ -763,6 +767,7 @@ public struct ProtoMeridianOrigin: Message {
   private var _hasChain: Bool?
   private var _grantEpoch: Int64?
   private var _publishEpoch: UInt32?
+  private var _fillsHole: Bool?
 
   public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -778,6 +783,7 @@ public struct ProtoMeridianOrigin: Message {
       case 74: try reader.message(&self.missing)
       case 80: _grantEpoch = try reader.int64()
       case 88: _publishEpoch = try reader.uint32()
+      case 96: _fillsHole = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -786,6 +792,7 @@ public struct ProtoMeridianOrigin: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bool(96, _fillsHole)
     writer.uint32(88, _publishEpoch)
     writer.int64(80, _grantEpoch)
     for value in self.missing.reversed() { writer.message(74, value) }

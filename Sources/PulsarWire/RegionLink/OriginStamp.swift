@@ -22,6 +22,8 @@ public struct OriginStamp: Hashable, Sendable {
   /// Whether the previous position and ``missing`` account for every entry of the origin between the two. Without a chain, any
   /// earlier entry may be missing.
   public var hasChain: Bool = false
+  /// As ``BrokerEntryMetadataView/fillsHole`` in the origin.
+  public var fillsHole: Bool = false
   /// The failover epoch in which the entry was published; 0 before the first failover, or if it is not known.
   public var publishEpoch: UInt32 = 0
   /// What the origin left out since the previous entry; nearly always nil.
@@ -51,7 +53,7 @@ public struct OriginStamp: Hashable, Sendable {
       previousLedgerID: proto.hasPreviousLedgerID ? proto.previousLedgerID : -1,
       previousEntryID: proto.hasPreviousEntryID ? proto.previousEntryID : -1, storedAtMs: proto.storedAtMs)
     (hasChain, grantEpoch) = (proto.hasChain, proto.grantEpoch)
-    publishEpoch = proto.publishEpoch
+    (publishEpoch, fillsHole) = (proto.publishEpoch, proto.fillsHole)
     guard !proto.missing.isEmpty else { return }
     missing = proto.missing.map { MissingEntries(region: $0.region, ledgerID: $0.ledgerID, entryID: $0.entryID) }
   }
@@ -75,6 +77,7 @@ public struct OriginStamp: Hashable, Sendable {
     if hasChain { proto.hasChain = true }
     if grantEpoch != 0 { proto.grantEpoch = grantEpoch }
     if publishEpoch != 0 { proto.publishEpoch = publishEpoch }
+    if fillsHole { proto.fillsHole = true }
     proto.missing = (missing ?? []).map { note in
       .with { ($0.region, $0.ledgerID, $0.entryID) = (note.region, note.ledgerID, note.entryID) }
     }
@@ -104,6 +107,7 @@ extension OriginStamp {
         if stamp.missing?.count ?? 0 < 32 { stamp.missing = (stamp.missing ?? []) + [note] }
       case 80: stamp.grantEpoch = try reader.int64()
       case 88: stamp.publishEpoch = try reader.uint32()
+      case 96: stamp.fillsHole = try reader.varint() != 0
       default: try reader.skip(tag)
       }
     }
@@ -121,6 +125,7 @@ extension OriginStamp {
     if let missing { size += MissingEntries.encodedSize(of: missing) }
     if grantEpoch != 0 { size += ProtobufSize.field(80, grantEpoch) }
     if publishEpoch != 0 { size += ProtobufSize.field(88, UInt64(publishEpoch)) }
+    if fillsHole { size += ProtobufSize.field(96, true) }
     return size
   }
 
@@ -136,5 +141,6 @@ extension OriginStamp {
     if let missing { for note in missing { note.write(to: &writer) } }
     if grantEpoch != 0 { writer.field(80, grantEpoch) }
     if publishEpoch != 0 { writer.field(88, UInt64(publishEpoch)) }
+    if fillsHole { writer.field(96, true) }
   }
 }

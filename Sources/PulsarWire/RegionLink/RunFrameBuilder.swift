@@ -64,7 +64,7 @@ package struct RunFrameBuilder {
       var command: SendCommand = SendCommand(
         producerID: producerID, sequenceID: sequenceID, numMessages: Int32(clamping: messages), isChunk: isChunk,
         origin: origin, txnLeastBits: transaction?.number ?? 0, txnMostBits: transaction?.coordinator ?? 0)
-      if isSmall, transaction == nil, runLimit > 0, let origin, origin.hasChain {
+      if isSmall, transaction == nil, runLimit > 0, let origin, origin.hasChain, !origin.fillsHole {
         command.firstEntrySize = UInt32(parts.readableBytes)
         run = Run(
           start: frames.writerIndex, ledgerID: origin.ledgerID, grantEpoch: origin.grantEpoch,
@@ -90,7 +90,7 @@ package struct RunFrameBuilder {
   /// Whether a record can express this stamp.
   package func continuesRun(_ origin: OriginStamp) -> Bool {
     guard let run else { return false }
-    return origin.hasChain && origin.missing == nil && origin.grantEpoch == run.grantEpoch
+    return origin.hasChain && !origin.fillsHole && origin.missing == nil && origin.grantEpoch == run.grantEpoch
       && origin.ledgerID == run.ledgerID && origin.entryID > run.entryID && origin.previousLedgerID == run.ledgerID
       && origin.previousEntryID == run.entryID && origin.publishEpoch == run.publishEpoch
   }

@@ -198,6 +198,10 @@ struct CodedReport: Message {
   mutating func clearDelivered() { _delivered = nil }
   /// With a barrier: that stream ends with skipped entries, of which the receiver may not know yet.
   var endsInGap: Bool = false
+  /// With a barrier: the sender's watermarks, and the end of its own log.
+  var held: CodedMessages { get { _held?.value ?? CodedMessages() } set { _held = Boxed(newValue) } }
+  var hasHeld: Bool { _held != nil }
+  mutating func clearHeld() { _held = nil }
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
@@ -205,6 +209,7 @@ struct CodedReport: Message {
   private var _acknowledged: Boxed<CodedMessages>?
   private var _barrier: Boxed<CodedMessages>?
   private var _delivered: Boxed<CodedMessages>?
+  private var _held: Boxed<CodedMessages>?
 
   mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -224,6 +229,7 @@ struct CodedReport: Message {
       case 170: try reader.message(&_barrier)
       case 178: try reader.message(&_delivered)
       case 184: self.endsInGap = try reader.bool()
+      case 194: try reader.message(&_held)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -232,6 +238,7 @@ struct CodedReport: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.message(194, _held)
     if self.endsInGap { writer.bool(184, self.endsInGap) }
     writer.message(178, _delivered)
     writer.message(170, _barrier)

@@ -245,10 +245,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// - Parameters:
   ///   - epoch: the namespace's failover epoch.
   ///   - place: the report's acknowledgements of messages before this position are withheld.
-  ///   - skipped: so are those of each origin's messages up to here.
+  ///   - doubted: so are those of these messages.
   package func receive(
     _ progress: SubscriptionReport.Progress, from region: String, epoch: Int, distrustingBefore place: Position? = nil,
-    skipped: OriginVector = [:]
+    doubted: DoubtedInputs = DoubtedInputs()
   ) async throws
     -> SubscriptionReply
   {
@@ -273,10 +273,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
     }
     let revision = revision
     var rest = replaysTable(in: epoch) ? MessageSet() : progress.acknowledged
-    if place != nil || !skipped.isEmpty, distrusted == nil { distrusted = DistrustedReports(index, cursor) }
+    let inputs: MessageSet = doubted.messages(
+      among: distrusted?.including(rest, from: region) ?? rest, reportedBy: region)
+    if place != nil || !inputs.isEmpty, distrusted == nil { distrusted = DistrustedReports(index, cursor) }
     let doubts: DistrustedReports? = progress.barrier == nil ? nil : distrusted
     if let doubts {
-      rest = try await doubts.admit(rest, from: region, before: place, skipped: skipped)
+      rest = try await doubts.admit(rest, from: region, before: place, inputs: inputs)
       try require(revision)
     }
     if progress.skippedView, progress.generation == generation, subscription?.counters.out.totalMessages == 0,

@@ -70,7 +70,7 @@ package struct SubscriptionReport: Hashable, Sendable {
       coded.hasBarrier
       ? ReportBarrier(
         intents: try MessageSet(coded.barrier).ends, delivered: try MessageSet(coded.delivered).ends,
-        endsInGap: coded.endsInGap)
+        endsInGap: coded.endsInGap, held: try MessageSet(coded.held).ends)
       : nil
     content =
       coded.deletedEpoch > 0
@@ -100,6 +100,7 @@ package struct SubscriptionReport: Hashable, Sendable {
         coded.barrier = MessageSet(through: barrier.intents).coded
         coded.delivered = MessageSet(through: barrier.delivered).coded
         coded.endsInGap = barrier.endsInGap
+        if !barrier.held.isEmpty { coded.held = MessageSet(through: barrier.held).coded }
       }
     }
     return coded

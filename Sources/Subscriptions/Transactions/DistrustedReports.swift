@@ -20,23 +20,30 @@ final class DistrustedReports: @unchecked Sendable {
 
   init(_ index: OriginIndex, _ cursor: TopicCursor) { (self.index, self.cursor) = (index, cursor) }
 
+  /// A report, with what was withheld of the earlier ones.
+  func including(_ reported: MessageSet, from region: String) -> MessageSet {
+    var all: MessageSet = reported
+    if let earlier: MessageSet = withheld[region] { all.formUnion(earlier) }
+    return all
+  }
+
   /// What may be applied of a report. Without a `place`, what was withheld earlier is judged again.
-  /// - Parameter skipped: where each origin's last gap ends. The messages up to there are in doubt wherever they are stored.
-  func admit(_ reported: MessageSet, from region: String, before place: Position?, skipped: OriginVector) async throws
+  /// - Parameter inputs: the messages that are in doubt wherever they are stored.
+  func admit(_ reported: MessageSet, from region: String, before place: Position?, inputs: MessageSet) async throws
     -> MessageSet
   {
-    var (rest, doubted): (MessageSet, OriginVector) = (reported, skipped)
+    var (rest, doubted): (MessageSet, MessageSet) = (reported, inputs)
     if let place {
       if bound?.place != place {
         let vector: OriginVector = try await index.vector(at: place.preceding)
         bound = (place, vector)
       }
-      doubted.merge(bound?.vector ?? [:], uniquingKeysWith: max)
+      doubted.formUnion(MessageSet(through: bound?.vector ?? [:]))
     } else {
       rest.formUnion(withheld.removeValue(forKey: region) ?? MessageSet())
-      guard !skipped.isEmpty else { return rest }
+      guard !inputs.isEmpty else { return rest }
     }
-    withheld[region, default: MessageSet()].formUnion(rest.remove(MessageSet(through: doubted)))
+    withheld[region, default: MessageSet()].formUnion(rest.remove(doubted))
     return rest
   }
 

@@ -10,6 +10,8 @@ package struct ReportBarrier: Hashable, Sendable {
   var delivered: OriginVector
   /// Whether the last of those were skipped. The report can overtake the notice of that gap.
   var endsInGap: Bool
+  /// The last entry of each origin that the sender has. Empty if its release does not report them.
+  package var held: OriginVector = [:]
 
   /// - Parameter replicated: the cursor of the replicator to the receiver.
   package init(intents: OriginVector, local: OriginKey, replicated: Position, endsInGap: Bool = false) {
@@ -19,8 +21,8 @@ package struct ReportBarrier: Hashable, Sendable {
     self.endsInGap = endsInGap
   }
 
-  init(intents: OriginVector, delivered: OriginVector, endsInGap: Bool = false) {
-    (self.intents, self.delivered, self.endsInGap) = (intents, delivered, endsInGap)
+  init(intents: OriginVector, delivered: OriginVector, endsInGap: Bool = false, held: OriginVector = [:]) {
+    (self.intents, self.delivered, self.endsInGap, self.held) = (intents, delivered, endsInGap, held)
   }
 
   /// Whether intents may be missing at the end of the receiver's log.

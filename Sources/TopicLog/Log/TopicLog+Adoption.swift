@@ -35,7 +35,33 @@ extension TopicLog {
   }
 
   /// When each adopted ledger was adopted. Later adoptions have later times. Call it on the log's loop.
+  /// A review has the ledger -1.
   package var adoptionTimes: [Int64: Int64] { TopicRecord.adoptionTimes(in: properties) }
+
+  /// What a topic's record says about its ledgers.
+  package struct Outline: Sendable {
+    package static let root: String = "/topics/"
+
+    package let name: String
+    /// In the order of the log. `closedAtMs` is nil for a ledger that may still be written.
+    package let ledgers: [(id: Int64, closedAtMs: Int64?, isOffloaded: Bool)]
+    package let adoptionTimes: [Int64: Int64]
+    package let hasTransactions: Bool
+
+    package init(_ stored: MetadataRecord) throws {
+      name = String(stored.key.dropFirst(Self.root.count))
+      let record: TopicRecord = try TopicRecord(stored, of: name)
+      ledgers =
+        record.deleting
+        ? [] : record.ledgers.map { ($0.ledgerID, $0.closedAtMs == 0 ? nil : $0.closedAtMs, $0.hasOffload) }
+      (adoptionTimes, hasTransactions) = (TopicRecord.adoptionTimes(in: record.properties), record.hasTransactions)
+    }
+  }
+
+  /// Records an adoption of no ledgers, so that the topic's next owner reviews its transactions. The present one loses it.
+  package static func requestReview(of name: String, in metadata: any MetadataStore) async throws {
+    try await insert([], name, metadata, WallClock.nowMs())
+  }
 
   /// Whether a topic has a durable cursor of that name.
   public static func hasCursor(_ cursor: String, of name: String, in metadata: any MetadataStore) async throws -> Bool {
@@ -77,6 +103,7 @@ extension TopicLog {
     let key = TopicKeys(name: name).topic
     while true {
       let present = try await metadata.get(key)
+      guard present != nil || !ledgers.isEmpty else { return }
       var record = try present.map { try TopicRecord($0, of: name) } ?? TopicRecord.with { $0.createdAtMs = nowMs }
       guard !record.deleting else { throw TopicLogError.deleted(topic: name) }
       let known = Set(record.ledgers.map(\.ledgerID))
@@ -124,6 +151,8 @@ extension TopicRecord {
     for trimmed in Set(earlier.keys).subtracting(ledgers.map(\.ledgerID)) {
       properties["\(Self.adoptionPrefix)\(trimmed)"] = nil
     }
-    for ledger in adopted { properties["\(Self.adoptionPrefix)\(ledger)"] = "\(atMs)" }
+    for ledger in adopted.isEmpty ? [Position.earliest.ledgerID] : adopted {
+      properties["\(Self.adoptionPrefix)\(ledger)"] = "\(atMs)"
+    }
   }
 }

@@ -9,7 +9,12 @@ extension TopicLog {
 
   package func withdraw(_ messages: WithdrawnMessages?) {
     guard messages != withdrawn else { return }
-    (withdrawn, lastMessage) = (messages, nil)
+    withdrawn = messages
+    visibleMessagesWereHidden()
+  }
+
+  package func visibleMessagesWereHidden() {
+    lastMessage = nil
     visibilityChanged()
   }
 

@@ -20,6 +20,7 @@ struct DeduplicationMirror: Sendable {
   var source: String?
   var replicated: ReplicatedSequences = ReplicatedSequences()
   private var unstored: [OriginKey: Deque<Unstored>] = [:]
+  private var holeFills: Set<OriginPosition> = []
 
   /// A replicated entry was handed to the log.
   mutating func push(_ position: OriginPosition, of key: OriginKey, _ metadata: MessageMetadataView, storedAtMs: Int64)
@@ -49,6 +50,10 @@ struct DeduplicationMirror: Sendable {
     }
   }
 
+  /// An entry of the source has filled a hole both there and here, so it does not lower its producer's mark. A hole here is
+  /// not enough: the source may have forgotten the producer, whose next messages are then new. Call it before `persist`.
+  mutating func noteHoleFilled(at position: OriginPosition) { holeFills.insert(position) }
+
   /// The entries of an origin are stored up to this one.
   mutating func persist(through origin: OriginStamp, into deduplication: inout ProducerDeduplication) {
     guard !unstored.isEmpty else { return }
@@ -57,11 +62,15 @@ struct DeduplicationMirror: Sendable {
     let position = OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID)
     while let first = queue.first, first.position <= position {
       queue.removeFirst()
+      let fillsHole: Bool = !holeFills.isEmpty && holeFills.remove(first.position) != nil
+      let mark: ProducerDeduplication.Mark =
+        fillsHole && first.isMirrored
+        ? deduplication.mark(of: first.producer, filling: first.sequence) : .after(first.sequence)
       if first.isMirrored {
-        deduplication.follow(first.producer, first.sequence)
+        deduplication.replaceMark(of: first.producer, with: mark)
       }
       replicated.record(
-        first.producer, .after(first.sequence), region: key.region, incarnation: key.incarnation,
+        first.producer, mark, region: key.region, incarnation: key.incarnation,
         storedAtMs: first.storedAtMs)
     }
     if !queue.isEmpty { unstored[key] = queue }

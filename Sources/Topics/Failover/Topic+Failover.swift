@@ -70,13 +70,18 @@ extension Topic {
     return backlog.messages == 0 ? nil : "\(backlog.messages) messages have not reached \(target)\(reason)"
   }
 
+  /// A failover may have made the transactions of earlier epochs void in only some regions.
+  var lastUndrainedEpoch: Int {
+    let common: CommonPolicies = sharedPolicies.value.common
+    return EpochTrail.lastUndrainedEpoch(of: common.home ?? NamespaceHome(), common.epochTrail)
+  }
+
   /// Nil if the topic has had no transactions.
   private func failoverTransactions(to target: String) -> FailoverTransactions? {
     guard transactions.isUsed else { return nil }
-    let common: CommonPolicies = sharedPolicies.value.common
     return FailoverTransactions(
       parts: transactions.parts,
-      lastUndrainedEpoch: EpochTrail.lastUndrainedEpoch(of: common.home ?? NamespaceHome(), common.epochTrail),
+      lastUndrainedEpoch: lastUndrainedEpoch,
       targetHasTransactions: !sharedPolicies.value.plan.remoteClusters.contains(target) || peerHasTransactions(target))
   }
 

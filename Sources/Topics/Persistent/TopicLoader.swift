@@ -144,12 +144,16 @@ package struct TopicLoader: Sendable {
   private func makeTopic(_ name: TopicName, _ log: TopicLog, _ policies: EffectivePolicies) async throws -> Topic {
     let cursor = try await log.openCursor(Topic.progressCursorName, initial: .earliest)
     var (progress, position) = try await replay(log, from: cursor, policies)
-    let adoption: (atMs: Int64, found: AdoptedTransactions)? = try await unreadAdoption(log, cursor)
+    let adoption: (atMs: Int64, found: AdoptedTransactions)? = try await unreadAdoption(
+      log, cursor, epoch: policies.failoverEpoch)
     if adoption?.found.isEmpty == false, progress.transactions == nil { progress.transactions = TransactionBuffer() }
     var sealed: SealedAborts?
     if let buffer: TransactionBuffer = progress.transactions {
       sealed = try await AbortLoader(store: AbortStore(of: name, in: metadata), log: log, logger: logger).load(
         for: buffer)
+      if let stored: SealedAborts = sealed, let adoption {
+        sealed = try await AbortStore(of: name, in: metadata).remove(adoption.found.committed, from: stored)
+      }
     }
     let epoch: Int64? = log.isNew ? nil : try await topicEpoch(name)
     return try await log.eventLoop.submit { [sealed, progress, position] in
@@ -189,14 +193,20 @@ package struct TopicLoader: Sendable {
 
   /// The transactions in the ledgers that were adopted since the snapshot; nil if none were adopted.
   private func unreadAdoption(
-    _ log: TopicLog, _ cursor: TopicCursor
+    _ log: TopicLog, _ cursor: TopicCursor, epoch: Int64
   ) async throws -> (atMs: Int64, found: AdoptedTransactions)? {
     guard !log.isNew else { return nil }
     let unread: [Int64: Int64] = await log.eventLoop.perform {
       log.adoptionTimes.filter { $0.value > cursor.properties[.adoptedAtMs] ?? 0 }
     }
     guard let atMs: Int64 = unread.values.max() else { return nil }
-    let found: AdoptedTransactions = try await AdoptionReader(log: log).transactions(in: unread.keys.sorted())
+    var verdicts: [TransactionID: TransactionOutcome] = [:]
+    for record in try await metadata.list(prefix: AdoptionVerdict.root) {
+      let verdict: AdoptionVerdict = try AdoptionVerdict(decoding: record.value)
+      if verdict.epoch ?? .max >= epoch { verdicts[verdict.id] = verdict.outcome }
+    }
+    let found: AdoptedTransactions = try await AdoptionReader(log: log).transactions(
+      in: unread.keys.sorted(), verdicts: verdicts)
     return (atMs, found)
   }
 

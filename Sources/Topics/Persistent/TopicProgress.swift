@@ -113,13 +113,15 @@ extension TopicProgress {
         if deduplicates, origin.incarnation != 0, let metadata = try? MessageMetadataView(header.metadata) {
           let name: String = metadata.producerName
           let sequence: ProducerDeduplication.Sequence = .init(metadata.facts, highest: nil)
+          var mark: ProducerDeduplication.Mark = .after(sequence)
           if origin.region == judge.mirror.source {
-            _ = transactions?.store(sequence, of: name, in: id)
-            // Also into a hole: the active region may have forgotten the name, and a higher mark would drop new messages.
-            judge.deduplication.follow(name, sequence)
+            if transactions?.store(sequence, of: name, in: id) == true, origin.fillsHole {
+              mark = judge.deduplication.mark(of: name, filling: sequence)
+            }
+            judge.deduplication.replaceMark(of: name, with: mark)
           }
           judge.mirror.replicated.record(
-            name, .after(sequence), region: origin.region, incarnation: origin.incarnation,
+            name, mark, region: origin.region, incarnation: origin.incarnation,
             storedAtMs: origin.storedAtMs)
         }
         return

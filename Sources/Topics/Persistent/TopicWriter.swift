@@ -103,6 +103,8 @@ struct TopicWriter: Sendable {
       case .store:
         if deduplicates || !isOfClient {
           header.origin = mark.origin
+          // Only a message that lies in a hole is stored without moving its producer's mark.
+          header.fillsHole = isOfClient && mark.deduplication == nil
           if !isOfClient { header.origin?.publishEpoch = topic.writerState.progress.logEpoch }
           marks.append(mark)
         }
@@ -495,6 +497,11 @@ struct TopicWriter: Sendable {
 
   /// Follows the sequence IDs of the active region's producers; nil if this region is the active one.
   func mirrorSequenceIDs(of region: String?) { topic.writerState.progress.judge.mirror.source = region }
+
+  /// See ``DeduplicationMirror/noteHoleFilled(at:)``.
+  func noteMirroredHoleFilled(at position: OriginPosition) {
+    topic.writerState.progress.judge.mirror.noteHoleFilled(at: position)
+  }
 
   func isStoring(of producer: String) -> Bool {
     topic.lifecycle.pendingAppends > 0 && topic.writerState.progress.judge.deduplication.isStoring(producer)

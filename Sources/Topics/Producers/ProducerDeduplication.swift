@@ -176,6 +176,11 @@ struct ProducerDeduplication: Sendable {
   /// The active region stored this message last. It replaces what is known of the producer, even a higher sequence ID.
   mutating func follow(_ producer: String, _ sequence: Sequence) { replaceMark(of: producer, with: .after(sequence)) }
 
+  /// The mark after the active region has stored a message in a hole.
+  func mark(of producer: String, filling sequence: Sequence) -> Mark {
+    mark(of: producer).flatMap { $0.sequence >= sequence.last ? $0 : nil } ?? .after(sequence)
+  }
+
   /// Restores a mark that a message in a hole has lowered.
   mutating func raise(_ producer: String, to mark: Mark) {
     if lastPersisted(producer) < mark.sequence { replaceMark(of: producer, with: mark) }

@@ -71,9 +71,8 @@ extension Topic {
       (copy.entries, copy.bytes) = (copy.entries + view.entries, copy.bytes + view.bytes)
     }
     for gaps in inboundGaps.values where gaps.records.contains(where: { $0.reason == .lost }) { copy.hasLoss = true }
-    let common: CommonPolicies = sharedPolicies.value.common
-    if transactions.isUsed, EpochTrail.lastUndrainedEpoch(of: common.home ?? NamespaceHome(), common.epochTrail) > 0 {
-      copy.mayHaveVoidOutput = true
+    if transactions.isUsed {
+      (copy.hasTransactions, copy.mayHaveVoidOutput) = (true, lastUndrainedEpoch > 0 ? true : nil)
     }
     copy.localMessages = writer.pushedCounters.localMessages
     copy.destinations = sharedPolicies.value.plan.remoteClusters.sorted()

@@ -107,6 +107,11 @@ extension Topic {
     known.write(into: &properties, region: region)
     if isSkip { properties[.lastSkipMs] = WallClock.nowMs() }
     progressCursor.properties = properties
+    if isSkip, configuration.transactionCoordinatorEnabled,
+      let last = known.records.last(where: { $0.reason == .skipped })
+    {
+      transactionAcknowledgements.changeDoubts { $0.noteSkip(by: region, through: last.through) }
+    }
     if isSkip, configuration.transactionCoordinatorEnabled, let home = fence?.home, home.region != nil {
       transactionAcknowledgements.missedIntents(at: log.position(after: log.lastConfirmed), epoch: home.epoch)
     }

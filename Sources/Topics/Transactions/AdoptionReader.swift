@@ -1,20 +1,23 @@
 import EventLoops
 import PulsarWire
 import TopicLog
+import Transactions
 
 /// Reads the transactions of ledgers that a log has adopted.
 struct AdoptionReader: Sendable {
   let log: TopicLog
 
-  /// Reads the rest of the log only if the ledgers have transactions.
-  func transactions(in ledgers: [Int64]) async throws -> AdoptedTransactions {
-    var found: AdoptedTransactions = AdoptedTransactions()
-    for ledger in ledgers {
+  /// Reads the rest of the log only if the ledgers have transactions, or there are verdicts.
+  func transactions(in ledgers: [Int64], verdicts: [TransactionID: TransactionOutcome]) async throws
+    -> AdoptedTransactions
+  {
+    var found: AdoptedTransactions = AdoptedTransactions(verdicts: verdicts)
+    for ledger in ledgers where ledger >= 0 {
       try await visit(after: Position(ledgerID: ledger, entryID: -1), throughLedger: ledger) { entry, _ in
         found.note(entry)
       }
     }
-    guard !found.isEmpty else { return found }
+    guard !found.isEmpty || !verdicts.isEmpty else { return found }
     try await visit(after: .earliest, throughLedger: .max) { found.follow($0, at: $1) }
     return found
   }

@@ -181,14 +181,25 @@ package struct TransactionAcknowledgements: Sendable {
     let (passed, stored): (Position, Position) = (stream?.passed ?? .earliest, stream?.watermark ?? .earliest)
     let endsInGap: Bool =
       stream?.gaps.contains { $0.reason == .skipped && $0.through > stored && $0.from < passed } == true
-    return ReportBarrier(intents: intents, local: local, replicated: passed, endsInGap: endsInGap)
+    var barrier: ReportBarrier = ReportBarrier(intents: intents, local: local, replicated: passed, endsInGap: endsInGap)
+    barrier.held = watermarks
+    barrier.held[local] = topic.log.lastConfirmed
+    return barrier
   }
 
   func hear(_ barrier: ReportBarrier, from region: String) {
     if activeRegion != nil, barrier.revealsGap(after: watermarks) {
       missedIntents(at: topic.log.position(after: topic.log.lastConfirmed), epoch: Int(topic.policies.failoverEpoch))
     }
+    changeDoubts { $0.hear(barrier, from: region, active: activeRegion, watermarks: watermarks) }
     state.barriers.hear(barrier, from: region)
+  }
+
+  func changeDoubts(_ change: (inout DoubtedInputs) -> Void) {
+    let known: DoubtedInputs = DoubtedInputs(properties: topic.progressCursor.properties)
+    var doubts: DoubtedInputs = known
+    change(&doubts)
+    if doubts != known { doubts.write(into: &topic.progressCursor.properties) }
   }
 
   /// Whether the topic has every intent whose acknowledgements a report may include.
@@ -221,22 +232,27 @@ package struct TransactionAcknowledgements: Sendable {
     let isFinal: Bool = state.receiver.isSettled(name)
     let reply: SubscriptionReply = try await replica.receive(
       state.receiver.filter(progress, from: region, for: name), from: region, epoch: Int(epoch),
-      distrustingBefore: place, skipped: skipped(among: barrier))
+      distrustingBefore: place, doubted: doubts(about: barrier))
     guard !isFinal, case .applied(let entries, let excluded) = reply else { return reply }
     return .provisional(backlogEntries: entries, excluded: excluded, problem: nil)
   }
 
-  /// Where each origin's last skipped gap ends. The ``MissedIntents`` are not enough: the notice of a gap can overtake
+  /// Adds each origin's messages up to the end of its last skipped gap.
+  ///
+  /// The ``MissedIntents`` are not enough: the notice of a gap can overtake
   /// messages whose intents are in it, or come before this region has heard that there is an active one.
-  private func skipped(among barrier: ReportBarrier) -> OriginVector {
-    guard activeRegion != nil, case let gaps = topic.inboundGaps, !gaps.isEmpty else { return [:] }
+  private func doubts(about barrier: ReportBarrier) -> DoubtedInputs {
+    guard activeRegion != nil else { return DoubtedInputs() }
+    var doubts: DoubtedInputs = DoubtedInputs(properties: topic.progressCursor.properties)
+    guard case let gaps = topic.inboundGaps, !gaps.isEmpty else { return doubts }
     let origins: Set<OriginKey> = Set(topic.watermarks.keys).union(barrier.intents.keys)
-    var ends: OriginVector = [:]
     // A gap does not say which incarnation its positions belong to.
     for origin in origins where !origins.contains(where: { $0.region == origin.region && $0 != origin }) {
-      ends[origin] = gaps[origin.region]?.records.filter { $0.reason == .skipped }.map(\.through).max()
+      for gap in gaps[origin.region]?.records ?? [] where gap.reason == .skipped {
+        doubts.add(origin, through: gap.through)
+      }
     }
-    return ends
+    return doubts
   }
 }
 

@@ -119,6 +119,16 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
     settle(topic)
   }
 
+  /// Hides transactions, even if they are committed here.
+  func overrule(_ ids: [TransactionID], _ topic: Topic) {
+    for id in ids {
+      if buffer.open[id] != nil { resolve(id, .void, topic) }
+      buffer.correct(id, to: .void, throughLedger: topic.log.lastConfirmed.ledgerID)
+    }
+    topic.snapshots.markChanged()
+    topic.log.visibleMessagesWereHidden()
+  }
+
   /// Passes on what has happened in the buffer.
   func settle(_ topic: Topic) {
     guard topic.state != .closed else { return effects.removeAll() }

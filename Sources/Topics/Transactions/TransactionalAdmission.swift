@@ -1,6 +1,7 @@
 import Access
 import Bytes
 import Catalog
+import Failover
 import PulsarWire
 import TopicLog
 import Transactions
@@ -91,7 +92,8 @@ struct TransactionalAdmission: Sendable {
       let content = TransactionEntry.Content(header)
     else { return .failure(BrokerError(.notAllowed, "A record of transaction \(id) is damaged or of a later release")) }
     // This region judges the earlier epochs by what it had when it took over.
-    let isVoid: Bool = topic.fence.map { $0.home.region == topic.localCluster && epoch < $0.home.epoch } ?? false
+    var isVoid: Bool = topic.fence.map { $0.home.region == topic.localCluster && epoch < $0.home.epoch } ?? false
+    if case .messages = content, topic.inboundRefill?.voidTransactions?.contains(id) == true { isVoid = true }
     if !isVoid {
       let desk: TransactionDesk = topic.transactions.desk
       desk.trim(topic, nowMs: nowMs)

@@ -51,7 +51,11 @@ struct TransactionalSends: Sendable {
       guard tracksSequences, entry?.isRecord != true, entry?.isVoid != true else { continue }
       let send: PublishRun.Send = run.sends[Int(pending.indexInRun)]
       let name: String = producer.kind == .client ? producer.name : run.metadata(of: send).producerName
-      _ = desk.stored(send.sequence, of: name, in: entry?.id)
+      if desk.stored(send.sequence, of: name, in: entry?.id), producer.kind != .client,
+        run.origin(of: send)?.fillsHole == true
+      {
+        topic.writer.noteMirroredHoleFilled(at: run.step(at: Int(pending.indexInRun)).position)
+      }
     }
   }
 

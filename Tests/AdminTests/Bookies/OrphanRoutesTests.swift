@@ -37,9 +37,13 @@ struct OrphanRoutesTests {
   private static let log = "demo/orders/persistent/created"
 
   /// The entry of one message, as a broker stores it.
-  private static func entry(_ index: Int64, names topic: String? = nil) throws -> ByteBuffer {
+  private static func entry(_ index: Int64, names topic: String? = nil, in transaction: UInt64? = nil) throws
+    -> ByteBuffer
+  {
     var entry = ByteBuffer()
-    BrokerEntryMetadataView(brokerTimestampMs: 1_000 + index, index: index, topic: topic).encode(into: &entry)
+    var broker = BrokerEntryMetadataView(brokerTimestampMs: 1_000 + index, index: index, topic: topic)
+    broker.transaction = transaction.map { TransactionID(coordinator: 0, number: $0) }
+    broker.encode(into: &entry)
     var metadata = ProtoMessageMetadata()
     (metadata.producerName, metadata.sequenceID, metadata.publishTime) = ("shop", UInt64(index), 1)
     let encoded: [UInt8] = try metadata.serializedBytes()
@@ -144,6 +148,23 @@ struct OrphanRoutesTests {
       #expect(try await api.call("PUT", adopt + restored).status == 200)
       #expect(try await LedgerNumbers.highest(in: api.metadata) > ledger)
       #expect(try await Self.orphans(api).isEmpty)
+    }
+  }
+
+  @Test("are refused while an unreadable ledger may have the commit of their transaction")
+  func unknownOutcome() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      let ledger = try await Self.lost([Self.entry(0, names: Self.topic, in: 7)], api)
+      try await OrphanedLedgers.tell(
+        [.init(ledgerID: ledger + 1, lastEntry: 0, key: [])], of: "stopped-bookie", to: api.metadata)
+      let adopt = "/api/v1/ledger/adopt?topic=\(Self.topic)"
+      let refused = try await api.call("PUT", adopt)
+      #expect(refused.status == 409 && refused.text.contains("0:7") && refused.text.contains("--allow-loss"))
+      for root in ["/topics/", "/adoption-verdicts/"] { #expect(try await api.metadata.keys(prefix: root).isEmpty) }
+      let done = try await api.call("PUT", adopt + "&allow_loss=true")
+      #expect(done.status == 200 && done.text.contains("0:7"))
+      #expect(try await api.metadata.keys(prefix: "/adoption-verdicts/") == ["/adoption-verdicts/0-7"])
     }
   }
 }

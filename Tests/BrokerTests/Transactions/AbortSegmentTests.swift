@@ -60,4 +60,12 @@ import Transactions
       #expect(AbortSegment(decoding: damaged) == nil && AbortSegment(decoding: Array(bytes[..<index])) == nil)
     }
   }
+
+  @Test func anAdoptionTakesSealedAbortsBack() {
+    let ranges = [AbortRange(first: id(1), last: 5), AbortRange(first: id(3, lane: 1), last: 3)]
+    let rest = SealedAborts([
+      AbortSegment(.init(number: 1, token: 0), ranges, lastLedger: 7).removing([id(1), id(3), id(9)])
+    ])
+    #expect((0...9).filter { rest.contains(id($0)) } == [2, 4, 5] && rest.contains(id(3, lane: 1)))
+  }
 }

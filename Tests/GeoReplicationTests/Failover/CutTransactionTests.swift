@@ -108,14 +108,6 @@ import Topics
         try await lost.divergence(of: mesh.namespace, cuts: active.cuts(of: mesh.namespace)).first?.pendingMessages == 0
       }
       #expect(try await visible(in: mesh["eu"]) == 1)
-
-      // Only `us` shows the transaction, so its copy of one topic does not fit the other topics of `eu`.
-      let sites: [String: any RefillSite] = [
-        "us": RegionRefill(broker: mesh["us"].broker), "eu": RegionRefill(broker: mesh["eu"].broker),
-      ]
-      let plan = try await RefillCoordinator(mesh.namespace, target: "eu", sites: sites)
-        .plan(RefillOrder(id: 1, region: "eu", sources: ["us"], topic: topic.description))
-      #expect(plan.warnings.contains { $0.contains("only a part of such a transaction") })
     }
   }
 }

@@ -12,7 +12,7 @@ import TopicLog
 @testable import Topics
 
 extension GeoMesh {
-  fileprivate func refiller(of target: String, without omitted: String? = nil) -> RefillCoordinator {
+  func refiller(of target: String, without omitted: String? = nil) -> RefillCoordinator {
     var sites: [String: any RefillSite] = [:]
     for region in regions where region.name != omitted { sites[region.name] = region.broker.refill }
     var coordinator = RefillCoordinator(namespace, target: target, sites: sites)
@@ -20,7 +20,7 @@ extension GeoMesh {
     return coordinator
   }
 
-  fileprivate func order(_ target: String, topic: TopicName? = nil) -> RefillOrder {
+  func order(_ target: String, topic: TopicName? = nil) -> RefillOrder {
     RefillOrder(
       id: 1, region: target, sources: regions.map(\.name).filter { topology.isLinked($0, target) },
       lostRegions: names.filter { !self[$0].isRunning }, topic: topic?.description)
@@ -33,7 +33,7 @@ extension GeoMesh {
     try await rebuild(name) { $0.refill = order }
   }
 
-  fileprivate func refill(_ target: String, topic: TopicName? = nil, replaces: Bool = false) async throws {
+  func refill(_ target: String, topic: TopicName? = nil, replaces: Bool = false) async throws {
     var options = RefillPlan.Options()
     options.replaces = replaces
     let coordinator = refiller(of: target)

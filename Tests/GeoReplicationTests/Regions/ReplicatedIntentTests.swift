@@ -64,7 +64,7 @@ extension SubscriptionCopy {
   }
 
   /// Returns why the transaction may not acknowledge the messages, each of which it sends by itself.
-  fileprivate func acknowledge(_ positions: [Position], in number: UInt64) async throws -> [TransactionError.Kind?] {
+  func acknowledge(_ positions: [Position], in number: UInt64) async throws -> [TransactionError.Kind?] {
     let (topic, subscription, consumer) = (try await topic, try await subscription, try await connect())
     let errors = NIOLockedValueBox<[(any Error)?]>([])
     try await topic.onLoop { topic in

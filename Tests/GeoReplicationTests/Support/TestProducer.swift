@@ -17,8 +17,11 @@ final class TestProducer: Sendable {
   private let transaction: TransactionID?
   private let progress = NIOLockedValueBox((next: UInt64(0), acknowledged: UInt64(0)))
 
-  init(_ name: String, to topic: TopicName, in region: GeoRegion, epoch: UInt64 = 0, transaction: TransactionID? = nil)
-  {
+  init(
+    _ name: String, to topic: TopicName, in region: GeoRegion, epoch: UInt64 = 0, transaction: TransactionID? = nil,
+    from first: UInt64 = 0
+  ) {
+    progress.withLockedValue { $0.acknowledged = first }
     self.transaction = transaction
     self.epoch = epoch
     self.name = name

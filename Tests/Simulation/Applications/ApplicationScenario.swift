@@ -134,8 +134,13 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     case .refill, .refillActive:
       let active: RegionLife = try activeRegion()
       try audit.settle()
+      // The region that keeps void output is more dangerous as a source.
+      if step == .refill, shop.bank?.hasDiverged == true {
+        favorite = candidates.first { $0 != active.name && $0 != favorite }
+      }
       let target: RegionLife = step == .refill ? standby() : active
       wipe(target)
+      if step == .refill { shop.bank?.expectVerdicts(in: admin.region(target.name)) }
       try refill(target.name)
     case .replace:
       let target: RegionLife = try activeRegion()

@@ -146,6 +146,16 @@ final class Bank: @unchecked Sendable {
 
   func noteJoined(_ region: RegionLife) { books.joinedAt[region.number] = stage.now }
 
+  /// A standby that is about to be refilled must not get what the active region has made void.
+  func expectVerdicts(in region: RegionLife) {
+    // Otherwise the active region may have no trace of it.
+    guard !witness.story.has(.trimming), books.joinedAt[active.number] == nil else { return }
+    for deal in books.deals
+    where deal.isSettled && deal.isAtomic && !deal.postings.contains(where: { $0.isShown(in: active) }) {
+      deal.voidIn.insert(region.number)
+    }
+  }
+
   /// Called four times per second.
   func check() {
     books.noteFailovers()

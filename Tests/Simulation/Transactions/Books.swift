@@ -78,6 +78,9 @@ final class Books: @unchecked Sendable {
     guard isNew, let deal = posting.deal else { return }
     note(deal, "\(region.name) shows \(posting) at \(position)")
     if deal.ending != .commit { witness.report("R18, aborted", "\(region.name) shows \(posting) of \(deal)") }
+    if deal.voidIn.contains(region.number) {
+      witness.report("R18, refill", "\(region.name) shows \(posting) of the void \(deal)")
+    }
     guard !deal.writers.contains(region.number) else { return }
     let isPlain: Bool = !deal.isAtomic || region.name == story.transactions?.plainPeer
     stage.tally.note(transaction: isPlain ? .committedOnly : .standbyRelease)

@@ -25,6 +25,8 @@ final class Deal: CustomStringConvertible, @unchecked Sendable {
   /// The lives of the regions that gave it receipts, and the first failover epoch among them.
   var writers: Set<Int> = []
   var epoch: Int = .max
+  /// The lives that were refilled while it was void in the active region.
+  var voidIn: Set<Int> = []
   /// Whether it is a checkpoint that is written, and waits for its commit on purpose.
   var isHeld: Bool = false
   /// Whether it is a checkpoint whose sends have all succeeded.

@@ -46,6 +46,7 @@ struct TransactionPlot {
     .story([.plannedFailover, .forcedFailover], with: [.quorum, .relays, .deduplication]),
     .election([.freeze], hasWitness: true, .continuingAlone),
     .plainPeer([.failoverAheadOfThird]),
+    .story([.forcedFailover, .refill], with: [.thirdRegion], without: [.quorum, .trimming]),
   ]
 
   /// The region that runs with transactions off. It never becomes active.

@@ -124,6 +124,24 @@ struct AbortSegment: Hashable, Sendable {
     return ranges
   }
 
+  func removing(_ ids: [TransactionID]) -> AbortSegment {
+    var rest: [AbortRange] = ranges
+    for id in ids {
+      guard
+        let index = rest.firstIndex(where: {
+          $0.first.coordinator == id.coordinator && $0.first <= id && id.number <= $0.last
+        })
+      else { continue }
+      let range: AbortRange = rest.remove(at: index)
+      if range.first < id { rest.append(AbortRange(first: range.first, last: id.number - 1)) }
+      if id.number < range.last {
+        rest.append(
+          AbortRange(first: TransactionID(coordinator: id.coordinator, number: id.number + 1), last: range.last))
+      }
+    }
+    return AbortSegment(name, rest, lastLedger: lastLedger)
+  }
+
   private static func append(_ block: Block, of coordinator: UInt64, to ranges: inout [AbortRange]) {
     block.walk { first, last in
       ranges.append(AbortRange(first: TransactionID(coordinator: coordinator, number: first), last: last))

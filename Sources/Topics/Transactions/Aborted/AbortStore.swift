@@ -1,10 +1,11 @@
 import Catalog
 import EventLoops
 import MetadataStore
+import PulsarWire
 
 /// Keeps a topic's ``AbortSegment``s in the metadata store.
 ///
-/// An abort is final, and a segment is deleted only when it has expired or a later key has its ranges. So whatever is listed
+/// Only an adoption takes an abort back, and a segment is deleted only when it has expired or a later key has its ranges. So whatever is listed
 /// is true and complete, even after a crash between two writes, and while a former owner of the topic still writes.
 package struct AbortStore: Sendable {
   package static let root: String = "/topic-aborts/"
@@ -45,6 +46,17 @@ package struct AbortStore: Sendable {
       guard records.count == Self.page else { return SealedAborts(segments) }
       last = records.last?.key
     }
+  }
+
+  /// Rewrites the segments that list any of these transactions.
+  func remove(_ ids: [TransactionID], from sealed: SealedAborts) async throws -> SealedAborts {
+    let listed: [TransactionID] = ids.filter(sealed.contains)
+    guard !listed.isEmpty else { return sealed }
+    for segment in sealed.segments {
+      let rest: AbortSegment = segment.removing(listed)
+      if rest.count < segment.count { try await put(rest) }
+    }
+    return try await load()
   }
 
   func deleteAll() async throws {

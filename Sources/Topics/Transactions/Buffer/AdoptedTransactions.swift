@@ -17,7 +17,13 @@ struct AdoptedTransactions: Sendable {
   private var traces: [TransactionID: Trace] = [:]
   private var undecided: [TransactionID: OpenPart] = [:]
 
+  /// They take precedence over this log's markers.
+  private let verdicts: [TransactionID: TransactionOutcome]
+
+  init(verdicts: [TransactionID: TransactionOutcome]) { self.verdicts = verdicts }
+
   var isEmpty: Bool { traces.isEmpty }
+  var committed: [TransactionID] { traces.filter { $0.value.outcome == .committed }.map(\.key) }
 
   /// First takes every entry of the adopted ledgers.
   mutating func note(_ entry: TransactionEntry) {
@@ -28,7 +34,9 @@ struct AdoptedTransactions: Sendable {
 
   /// Then takes every entry of the log, in order.
   mutating func follow(_ entry: TransactionEntry, at position: Position) {
-    guard !entry.isVoid, var trace: Trace = traces[entry.id] else { return }
+    guard !entry.isVoid, var trace: Trace = traces[entry.id] ?? verdicts[entry.id].map({ Trace(outcome: $0) }) else {
+      return
+    }
     if !entry.isRecord { trace.lastLedger = position.ledgerID }
     if case .record(.marker(let marker)) = entry.content {
       let isCommit: Bool = marker.outcome == .committed
@@ -38,6 +46,7 @@ struct AdoptedTransactions: Sendable {
         trace.outcome = marker.outcome
       }
     }
+    trace.outcome = verdicts[entry.id] ?? trace.outcome
     traces[entry.id] = trace
     let known: OpenPart? = undecided.removeValue(forKey: entry.id)
     guard trace.outcome == nil else { return }

@@ -1,0 +1,120 @@
+import Catalog
+import LogModel
+import PulsarWire
+
+/// Collects the evidence for a plan's ``RefillVerdicts`` from all topics of the namespace. Changes nothing.
+struct VerdictInquiry: Sendable {
+  private typealias Evidence = RefillVerdicts.Evidence
+
+  let namespace: NamespaceName
+  let sites: [String: any RefillSite]
+  let plan: RefillPlan
+
+  func run() async throws -> RefillVerdicts {
+    var verdicts: RefillVerdicts = RefillVerdicts(in: plan.stored)
+    let copies: [RefillTopic] = plan.topics.flatMap { Array($0.sources.values) + [$0.target].compactMap { $0 } }
+    let wasForced: Bool = copies.contains { $0.mayHaveVoidOutput == true }
+    guard plan.needsPreparation, wasForced || copies.contains(where: { $0.hasTransactions == true }) else {
+      return verdicts
+    }
+    var states: [(region: String, state: RefillState)] = []
+    for (region, site) in sites.sorted(by: { $0.key < $1.key }) {
+      let state: RefillState = try await site.refillState(of: namespace, to: region)
+      guard state.followsVerdicts == true else {
+        if wasForced {
+          verdicts.obstacle = "\(region) must be upgraded before it can follow the verdicts of a forced failover"
+        }
+        return verdicts
+      }
+      states.append((region, state))
+    }
+    guard let latest = states.map(\.state).max(by: { $0.epoch ?? 0 < $1.epoch ?? 0 }), latest.epoch != 0 else {
+      return verdicts
+    }
+    do {
+      try await decide(&verdicts, in: states.filter(\.state.hasNamespace).map(\.region), active: latest.activeRegion)
+    } catch let error as FailoverError {
+      verdicts.obstacle = "\(error)"
+    }
+    return verdicts
+  }
+
+  private func decide(_ verdicts: inout RefillVerdicts, in regions: [String], active: String?) async throws {
+    var evidence: Evidence = [:]
+    for region in regions { evidence[region] = try await topics(in: region) }
+    try await ask(&evidence) { _, _ in .standing }
+    let all: [TransactionEvidence.Standing] = evidence.values.flatMap(\.values).map(\.standing)
+    guard all.contains(where: { $0.followsForcedFailover || $0.hasSkips }) else { return }
+
+    let judge: [TopicName: TransactionEvidence]? = active.flatMap { sites[$0] == nil ? nil : evidence[$0] ?? [:] }
+    try await ask(&evidence) { topic, copy in
+      copy.standing.hasTransactions ? .suspects(active: judge.map { $0[topic]?.standing ?? .init() }) : nil
+    }
+    var ids: Set<TransactionID> = verdicts.void
+    for copy in evidence.values.flatMap(\.values) {
+      ids.formUnion(copy.hidden.union(copy.voided).union(copy.unconfirmed))
+    }
+    let suspects: TransactionRanges = TransactionRanges(ids)
+    guard !suspects.isEmpty else { return }
+    let excess: FailoverError = FailoverError(
+      .refused, "\(ids.count) transactions may be void, which is more than a refill can list")
+    guard suspects.fits else { throw excess }
+    try await ask(&evidence) { $1.standing.hasTransactions ? .outcomes(of: suspects) : nil }
+
+    let emptied: [TopicName] = plan.topics.filter { plan.replaces || $0.target?.isUnused != false }.map(\.name)
+    var found: RefillVerdicts = verdicts
+    found.decide(
+      evidence, target: plan.order.region, active: active, covered: Set(plan.topics.map(\.name)), emptied: Set(emptied))
+    guard TransactionRanges(found.void).fits, TransactionRanges(found.committed).fits else { throw excess }
+    for region in regions where region != plan.order.region {
+      found.inputSteps += try await inputSteps(of: found.void, in: emptied, of: region, evidence[region] ?? [:])
+    }
+    verdicts = found
+  }
+
+  /// A region that shows a void transaction also reports its inputs as acknowledged.
+  private func inputSteps(
+    of void: Set<TransactionID>, in topics: [TopicName], of region: String, _ copies: [TopicName: TransactionEvidence]
+  ) async throws -> [RefillStep] {
+    let applied: Set<TransactionID> = void.intersection(copies.values.flatMap(\.shown))
+    let question: TransactionEvidence.Question = .inputs(of: TransactionRanges(applied))
+    let steps: [RefillStep] = topics.compactMap { topic in
+      guard let copy = copies[topic], let start = copy.intentsAfter, !copy.acknowledging.isDisjoint(with: applied)
+      else { return nil }
+      return RefillStep(topic, .examine(question: question, after: start))
+    }
+    let answers: [RefillAnswer] = try await sites[region]?.require(steps, in: namespace, of: region) ?? []
+    return zip(steps, answers).compactMap { step, answer in
+      guard let inputs = answer.evidence?.inputs, !inputs.isEmpty else { return nil }
+      return RefillStep(step.topic, .keepInputs(order: plan.order.id, inputs: inputs, from: region))
+    }
+  }
+
+  private func topics(in region: String) async throws -> [TopicName: TransactionEvidence] {
+    var (all, page): ([TopicName: TransactionEvidence], [TopicName]) = ([:], [])
+    repeat {
+      page = try await sites[region]?.refillTopics(in: namespace, after: page.last).stored ?? []
+      for topic in page { all[topic] = TransactionEvidence() }
+    } while page.count == RefillListing.pageSize
+    return all
+  }
+
+  /// Adds every page of each copy's answer.
+  private func ask(
+    _ evidence: inout Evidence, _ question: (TopicName, TransactionEvidence) -> TransactionEvidence.Question?
+  ) async throws {
+    for (region, copies) in evidence.sorted(by: { $0.key < $1.key }) {
+      var steps: [RefillStep] = copies.sorted { $0.key < $1.key }.compactMap { topic, copy in
+        question(topic, copy).map { RefillStep(topic, .examine(question: $0, after: .earliest)) }
+      }
+      while !steps.isEmpty {
+        let answers: [RefillAnswer] = try await sites[region]?.require(steps, in: namespace, of: region) ?? []
+        for (step, answer) in zip(exchange(&steps, with: []), answers) {
+          guard let page = answer.evidence, case .examine(let asked, _) = step.action else { continue }
+          evidence[region]?[step.topic]?.add(page: page)
+          if let next = page.next { steps.append(RefillStep(step.topic, .examine(question: asked, after: next))) }
+        }
+      }
+    }
+  }
+}

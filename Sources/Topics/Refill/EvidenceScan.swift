@@ -1,0 +1,90 @@
+import Access
+import Catalog
+import Failover
+import PulsarWire
+import Statistics
+import Subscriptions
+import TopicLog
+import Transactions
+
+/// Answers a refill's question about transactions from one page of a topic's history. A value without I/O.
+struct EvidenceScan: Sendable {
+  /// What the active region has not confirmed of this region's entries.
+  struct Backlog: Sendable {
+    let after: Position
+    let gaps: ReplicationGaps
+  }
+
+  private let question: TransactionEvidence.Question
+  private let local: OriginKey
+  private let lastUndrainedEpoch: Int
+  /// Nil unless the topic is replicated to another region that is active.
+  private let backlog: Backlog?
+  private var evidence: TransactionEvidence = TransactionEvidence()
+  private var inputs: VoidInputs = VoidInputs()
+
+  init(_ question: TransactionEvidence.Question, local: OriginKey, lastUndrainedEpoch: Int, backlog: Backlog?) {
+    (self.question, self.local, self.lastUndrainedEpoch, self.backlog) = (question, local, lastUndrainedEpoch, backlog)
+  }
+
+  /// Keeps an answer small.
+  var isFull: Bool {
+    [evidence.shown, evidence.hidden, evidence.aborted, evidence.voided, evidence.acknowledging].contains {
+      $0.count >= 500
+    }
+  }
+
+  var result: TransactionEvidence {
+    var result: TransactionEvidence = evidence
+    result.unconfirmed = result.unconfirmed.suffix(TransactionEvidence.maximumUnconfirmed)
+    result.inputs = inputs.spans.map {
+      .init(
+        after: $0.after, last: .init(region: $0.origin.region, incarnation: $0.origin.incarnation, position: $0.last))
+    }
+    return result
+  }
+
+  /// Takes the entries of atomic transactions in order.
+  mutating func add(_ entry: TransactionEntry, at position: Position, _ disposition: TransactionDisposition) throws {
+    let id: TransactionID = entry.id
+    switch (question, entry.content, disposition) {
+    case (.suspects, .messages, .hidden), (.suspects, .record(.intent), .hidden): evidence.hidden.insert(id)
+    case (.suspects(let active), .messages, .committed): noteArrival(of: entry, at: position, in: active)
+    case (.suspects, .record(.marker(let marker)), _):
+      if marker.outcome == .void { evidence.voided.insert(id) }
+      if marker.outcome == .aborted, evidence.hidden.remove(id) == nil { evidence.aborted.insert(id) }
+    case (.outcomes(let ids), .messages, .committed) where ids.contains(id):
+      evidence.shown.insert(id)
+      if entry.epoch < lastUndrainedEpoch { evidence.exposed.insert(id) }
+    case (.outcomes(let ids), .record(.intent), _) where ids.contains(id):
+      evidence.acknowledging.insert(id)
+      evidence.intentsAfter =
+        evidence.intentsAfter ?? Position(ledgerID: position.ledgerID, entryID: position.entryID - 1)
+    case (.inputs(let ids), .record(.intent(let intent)), .committed):
+      inputs.add(try IntentBody(decoding: intent.body), of: id, for: intent.subscription, isVoid: ids.contains(id))
+    case (.inputs, .record(.marker(let marker)), _): inputs.end(id, isCommitted: marker.outcome == .committed)
+    default: break
+    }
+  }
+
+  /// The active region has no trace of a transaction whose entries are held, were discarded, or have been trimmed there.
+  private mutating func noteArrival(
+    of entry: TransactionEntry, at position: Position, in active: TransactionEvidence.Standing?
+  ) {
+    guard entry.epoch < lastUndrainedEpoch, let backlog else { return }
+    let origin: OriginKey = entry.origin ?? local
+    func end(in list: [RefillTopic.Origin]?) -> Position? {
+      list?.first { $0.region == origin.region && UInt64($0.incarnation) == origin.incarnation }?.position
+    }
+    if let cut: Position = end(in: active?.cuts), entry.originPosition ?? position > cut {
+      evidence.voided.insert(entry.id)
+    }
+    guard entry.origin == nil else { return }
+    let watermark: Position? = end(in: active?.watermarks)
+    if backlog.gaps.isSkipped(position) || position > max(backlog.after, watermark ?? .latest) {
+      evidence.voided.insert(entry.id)
+    } else if active == nil || watermark == nil && position > backlog.after, evidence.unconfirmed.last != entry.id {
+      evidence.unconfirmed.append(entry.id)
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import Access
+import Catalog
+import Compaction
+import EventLoops
+import Failover
+import PulsarWire
+import Statistics
+import Subscriptions
+import Telemetry
+import TopicLog
+import Transactions
+
+/// A topic's part in finding and following the verdicts of a refill.
+extension Topic {
+  /// Reads one page, which is limited in time and size.
+  package func examine(_ question: TransactionEvidence.Question, after start: Position) async throws
+    -> TransactionEvidence
+  {
+    try await inTask { topic in
+      var scan: EvidenceScan = EvidenceScan(
+        question, local: OriginKey(region: topic.localCluster, incarnation: topic.incarnation),
+        lastUndrainedEpoch: topic.lastUndrainedEpoch, backlog: topic.backlogToActiveRegion)
+      var next: Position? = question != .standing && topic.transactions.isUsed ? start : nil
+      let (end, deadline): (Position, NIODeadline) = (topic.log.lastConfirmed, .now() + .seconds(2))
+      while let position = next, !scan.isFull, .now() < deadline {
+        next = try await topic.feed(&scan, after: position).flatMap { $0 < end ? $0 : nil }
+      }
+      try topic.requireOpen()
+      var evidence: TransactionEvidence = scan.result
+      (evidence.standing, evidence.next) = (topic.evidenceStanding, next)
+      return evidence
+    }
+  }
+
+  /// Returns the last entry that it has read; nil at the end. Must run in a task on the loop.
+  private func feed(_ scan: inout EvidenceScan, after position: Position) async throws -> Position? {
+    usage.noteUse()
+    guard let first: Position = history.first(after: position) else { return nil }
+    let entries: LogEntries = try await withCheckedThrowingContinuation { continuation in
+      history.read(from: first, maxEntries: 1000, maxBytes: 512 << 10, readAhead: false) {
+        continuation.resume(with: $0.mapError { $0 as any Error })
+      }
+    }
+    for stored in entries {
+      let header: EntryHeader = try EntryHeader.parse(stored.payload)
+      guard let broker = header.brokerEntryMetadata, let id = broker.transaction, broker.isAtomic,
+        let content = TransactionEntry.Content(header)
+      else { continue }
+      // Only the recent outcomes cover a part without messages.
+      let isVoid: Bool = broker.isVoid || transactionDesk?.buffer.recent[id] == .void
+      try scan.add(
+        TransactionEntry(content, of: id, broker), at: stored.position,
+        isVoid ? .hidden(isAtomic: true) : transactions.replication(of: id, isAtomic: true))
+    }
+    return entries.last?.position
+  }
+
+  private var backlogToActiveRegion: EvidenceScan.Backlog? {
+    guard let active: String = fence?.home.region, sharedPolicies.value.plan.remoteClusters.contains(active),
+      let cursor: TopicCursor = log.cursors[Self.replicatorCursorName(active)]
+    else { return nil }
+    // A cursor that was moved back to send history says nothing about the failover.
+    let history: Position =
+      refillOrder?.region == active ? .latest : cursor.properties[.historyLedger, .historyEntry] ?? .earliest
+    return EvidenceScan.Backlog(
+      after: max(cursor.markDelete, history), gaps: ReplicationGaps(properties: cursor.properties, region: active))
+  }
+
+  private var evidenceStanding: TransactionEvidence.Standing {
+    var standing: TransactionEvidence.Standing = TransactionEvidence.Standing()
+    standing.hasTransactions = transactions.isUsed
+    standing.followsForcedFailover = transactions.isUsed && lastUndrainedEpoch > 0
+    standing.hasSkips = inboundGaps.values.contains { $0.records.contains { $0.reason == .skipped } }
+    for (origin, last) in watermarks where last > OriginPosition.none {
+      let position: Position = Position(ledgerID: last.ledgerID, entryID: last.entryID)
+      standing.watermarks.append(.init(region: origin.region, incarnation: origin.incarnation, position: position))
+      guard fence?.hasEntered == true, let cut = EpochEntry.cut(of: origin, in: progressCursor.properties),
+        cut > .earliest
+      else { continue }
+      standing.cuts.append(.init(region: origin.region, incarnation: origin.incarnation, position: cut))
+    }
+    return standing
+  }
+
+  // MARK: In the target
+
+  /// Makes committed transactions void. Returns when that is durable.
+  package func hide(_ void: TransactionRanges) async throws {
+    try await onLoop { topic in
+      try topic.requireOpen()
+      topic.transactionDesk?.overrule(void.ids, topic)
+      topic.logger.warning("a refill hid committed transactions that are void in the active region")
+    }
+    try await snapshots.save()
+  }
+
+  package func keep(_ inputs: [TransactionEvidence.Input], reportedBy region: String) async throws {
+    try await inTask { topic in
+      try topic.requireOpen()
+      let incarnations: [UInt64] = inputs.compactMap { UInt64($0.last.incarnation) }
+      guard incarnations.count == inputs.count else {
+        throw BrokerError.badRequest("Invalid incarnation: expected a decimal number")
+      }
+      topic.transactionAcknowledgements.changeDoubts { doubts in
+        for (input, incarnation) in zip(inputs, incarnations) {
+          let origin: OriginKey = OriginKey(region: input.last.region, incarnation: incarnation)
+          doubts.add(origin, after: input.after, through: input.last.position, reportedBy: region)
+        }
+      }
+      try await topic.progressCursor.flush()
+    }
+  }
+}

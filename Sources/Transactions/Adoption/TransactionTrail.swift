@@ -1,0 +1,91 @@
+import Bytes
+import PulsarWire
+
+/// What the ledgers of all topics hold of one transaction, including the orphaned ledgers. A value without I/O.
+package struct TransactionTrail: Sendable {
+  package enum Place: Sendable { case listed, adopted, orphaned }
+
+  package struct Entry: Sendable {
+    /// Nil for messages.
+    let record: TransactionRecord?
+    let isLocal: Bool
+    let storedAtMs: Int64
+    /// Nil unless the transaction is atomic.
+    let epoch: Int?
+
+    package init(_ record: TransactionRecord?, isLocal: Bool, storedAtMs: Int64, epoch: Int?) {
+      (self.record, self.isLocal, self.storedAtMs, self.epoch) = (record, isLocal, storedAtMs, epoch)
+    }
+  }
+
+  private struct Part: Sendable {
+    var (hasCommit, hasAbort): (Bool, Bool) = (false, false)
+    var (isListed, isOrphaned): (Bool, Bool) = (false, false)
+  }
+
+  /// The default limit of a transaction's timeout.
+  private static let longestMs: Int64 = 86_400_000
+
+  /// By the names of their logs.
+  private var parts: [Name: Part] = [:]
+  private var commit: (atMs: Int64, epoch: Int?)?
+  private var abortedAtMs: Int64?
+  private var isImmediate: Bool = false
+  private var hasLostMessages: Bool = false
+  private var hasLostAbort: Bool = false
+  private var hasLocalMessages: Bool = false
+  private var openedAtMs: Int64?
+  private var lastStoredAtMs: Int64 = 0
+
+  package init() {}
+
+  package mutating func add(_ entry: Entry, of log: Name, in place: Place) {
+    var part: Part = parts[log] ?? Part()
+    if place == .orphaned { part.isOrphaned = true } else { part.isListed = true }
+    lastStoredAtMs = max(lastStoredAtMs, entry.storedAtMs)
+    switch entry.record {
+    case .begin(let begin)?: openedAtMs = begin.openedAtMs
+    case .marker(let marker)? where entry.isLocal && marker.outcome == .committed:
+      (part.hasCommit, isImmediate) = (true, isImmediate || marker.isImmediate)
+      if entry.storedAtMs < commit?.atMs ?? .max { commit = (entry.storedAtMs, entry.epoch) }
+    case .marker? where entry.isLocal:
+      (part.hasAbort, abortedAtMs) = (true, min(abortedAtMs ?? .max, entry.storedAtMs))
+      if place != .listed { hasLostAbort = true }
+    case .marker?, .intent?: break
+    case nil:
+      (hasLostMessages, hasLocalMessages) = (hasLostMessages || place != .listed, hasLocalMessages || entry.isLocal)
+    }
+    parts[log] = part
+  }
+
+  /// No topic has an earlier entry of it.
+  package var startMs: Int64 { (openedAtMs ?? lastStoredAtMs &- Self.longestMs) &- TransactionLimits.clockSkewMs }
+
+  /// Whether a ledger that cannot be read may have its commit. An abort after the restore does not rule that out.
+  package var mayBeCommitted: Bool {
+    hasLocalMessages && commit == nil && !hasLostAbort && (abortedAtMs == nil || hasLostMessages)
+  }
+
+  /// Nil if each topic reaches the same outcome by itself.
+  /// - Parameter nowMs: when the reading began. The markers of a later commit may still be on their way.
+  package func verdict(on id: TransactionID, nowMs: Int64) -> AdoptionVerdict? {
+    guard let commit, commit.atMs < nowMs - 1000 || hasLostMessages else { return nil }
+    // A commit after the restore stands, unless it would show messages that only the lost abort knew.
+    if let abortedAtMs, abortedAtMs < commit.atMs, hasLostMessages { return AdoptionVerdict(id, .aborted, atMs: nowMs) }
+    // A marker that is not immediate loses to what the coordinator has said while it was missing.
+    guard parts.values.contains(where: { !$0.hasCommit || $0.hasAbort || !isImmediate && $0.isListed && $0.isOrphaned })
+    else { return nil }
+    var verdict: AdoptionVerdict = AdoptionVerdict(id, .committed, atMs: nowMs)
+    if !isImmediate { verdict.epoch = commit.epoch }
+    return verdict
+  }
+
+  /// The logs that have their whole part already, and may have ended it in another way.
+  package func logs(toCorrectTo outcome: TransactionOutcome) -> [Name] {
+    parts.filter { !$1.isOrphaned && !(outcome == .committed && isImmediate && $1.hasCommit && !$1.hasAbort) }.map(
+      \.key)
+  }
+
+  /// The logs that must adopt ledgers before a commit is whole.
+  package var incompleteLogs: [Name] { commit == nil ? [] : parts.filter(\.value.isOrphaned).map(\.key) }
+}

@@ -1,0 +1,259 @@
+import EventLoops
+import PulsarWire
+import TestSupport
+import Testing
+import TopicLog
+import Transactions
+
+@testable import Broker
+@testable import Catalog
+@testable import Failover
+@testable import Topics
+
+/// Refills, gaps and failovers leave each region with all of a transaction or nothing.
+@Suite(.oneCore, .virtualTime) struct WholeTransactionTests {
+  enum Divergence: CaseIterable { case delivered, held, discarded }
+
+  private let a: TopicName
+  private let b: TopicName
+
+  init() throws { (a, b) = (try GeoMesh.topic("a"), try GeoMesh.topic("b")) }
+
+  private func withMesh(
+    _ links: [String] = ["us-eu"], relays: Bool = false, active: String = "us", _ body: (GeoMesh) async throws -> Void
+  ) async throws {
+    try await GeoMesh.with(links, relays: relays, broker: { $0.transactionCoordinatorEnabled = true }) { mesh in
+      for topic in [a, b] { try await mesh["us"].broker.creator.createTopic(topic) }
+      try await failOver(mesh, to: active)
+      try await body(mesh)
+    }
+  }
+
+  private func coordinator(_ mesh: GeoMesh) -> FailoverCoordinator {
+    var sites: [String: any FailoverSite] = [:]
+    for region in mesh.regions { sites[region.name] = region.broker.failover }
+    return FailoverCoordinator(mesh.namespace, sites: sites)
+  }
+
+  private func failOver(_ mesh: GeoMesh, to target: String, isForced: Bool = false) async throws {
+    var options = FailoverCoordinator.Options()
+    (options.isForced, options.holds) = (isForced, isForced)
+    options.address = BrokerAddress(
+      ClusterData(serviceUrl: nil, brokerServiceUrl: "pulsar://127.0.0.1:\(mesh[target].port)"))
+    _ = try await coordinator(mesh).run(to: target, options)
+  }
+
+  /// Sends one message to each of `a` and `b`, and consumes the `input`.
+  @discardableResult
+  private func transact(_ name: String, in region: GeoRegion, input: String? = nil, commits: Bool = true) async throws
+    -> TransactionID
+  {
+    let (transactions, caller, copy) = (
+      region.broker.transactions, TransactionCaller(role: ""), try SubscriptionCopy(region)
+    )
+    let id = try await transactions.handle(.open(timeoutMs: 3_600_000), coordinator: 0, by: caller)
+    _ = try await transactions.handle(
+      .add(id, topics: input == nil ? [a, b] : [a, b, copy.name]), coordinator: 0, by: caller)
+    for topic in [a, b] { try await TestProducer(name, to: topic, in: region, transaction: id).send(1) }
+    if let input { #expect(try await copy.acknowledge([copy.position(input)], in: id.number) == [nil]) }
+    _ = try await transactions.handle(.end(id, commits: commits), coordinator: 0, by: caller)
+    return id
+  }
+
+  private func visible(in region: GeoRegion) async throws -> [[String]] {
+    var all: [[String]] = []
+    for topic in [a, b] {
+      let log = try await region.broker.topics.existingTopic(topic).log
+      var (texts, next) = ([String](), Position.earliest)
+      while case let page = try await log.visibleEntries(from: next, maxEntries: 100, maxBytes: 1 << 20),
+        let last = page.last
+      {
+        texts += try page.filter { !$0.isMarker }.map { String(buffer: try EntryHeader.parse($0.payload).payload) }
+        next = Position(ledgerID: last.position.ledgerID, entryID: last.position.entryID + 1)
+      }
+      all.append(texts)
+    }
+    return all
+  }
+
+  private func expect(_ texts: [String], in region: GeoRegion, at place: SourceLocation = #_sourceLocation) async {
+    // The topics do not exist until a stream has opened.
+    await eventually(sourceLocation: place) { (try? await visible(in: region)) == [texts, texts] }
+  }
+
+  /// `us` commits "kept", which every region gets, and "void", which `eu` lacks when it takes over.
+  @discardableResult
+  private func diverge(_ mesh: GeoMesh, _ divergence: Divergence = .delivered, input: String? = nil) async throws
+    -> TransactionID
+  {
+    let others = mesh.names.filter { $0 != "us" }
+    try await transact("kept", in: mesh["us"])
+    for other in others {
+      await expect(["kept-0"], in: mesh[other])
+      try await mesh.cut("us", other)
+    }
+    let id = try await transact("void", in: mesh["us"], input: input)
+    try await mesh.kill("us")
+    try await failOver(mesh, to: "eu", isForced: true)
+    for other in others { try await mesh.heal("us", other) }
+    try await mesh.restart("us")
+    await eventually { mesh["us"].broker.resolver.home(of: mesh.namespace).region == "eu" }
+    await expect(["kept-0", "void-0"], in: mesh["us"])
+    guard divergence != .held else { return id }
+    _ = try await coordinator(mesh).endHold(discarding: divergence == .discarded)
+    for other in others { await eventually { await mesh.link(from: "us", to: other)?.behindMessages == 0 } }
+    return id
+  }
+
+  private func rebuild(_ name: String, _ mesh: GeoMesh) async throws {
+    let (order, home) = (mesh.order(name).at(.creating), mesh["eu"].broker.resolver.home(of: mesh.namespace))
+    try await mesh.rebuild(name) { ($0.refill, $0.home) = (order, home) }
+  }
+
+  // MARK: Refills
+
+  @Test(arguments: Divergence.allCases) func aPlanFindsTheVerdictWhateverBecameOfTheLateEntries(divergence: Divergence)
+    async throws
+  {
+    try await withMesh { mesh in
+      let id = try await diverge(mesh, divergence)
+      try await mesh["eu"].broker.deleter.deleteTopic(b, force: true)
+      let plan = try await mesh.refiller(of: "eu").plan(mesh.order("eu", topic: b))
+      #expect(plan.refusal == nil && plan.order.voidTransactions?.ids == [id])
+    }
+  }
+
+  @Test func topicsThatAreRefilledOneByOneKeepTheVerdict() async throws {
+    try await withMesh { mesh in
+      try await diverge(mesh)
+      for topic in [a, b] {
+        try await mesh["eu"].broker.deleter.deleteTopic(topic, force: true)
+        try await mesh.refill("eu", topic: topic)
+        await expect(["kept-0"], in: mesh["eu"])
+      }
+      await expect(["kept-0", "void-0"], in: mesh["us"])
+    }
+  }
+
+  @Test(arguments: [false, true]) func aRebuiltRegionFollowsTheActiveOne(relays: Bool) async throws {
+    try await withMesh(GeoMesh.triangle, relays: relays) { mesh in
+      try await diverge(mesh)
+      try await rebuild("ap", mesh)
+      try await mesh.refill("ap")
+      await expect(["kept-0"], in: mesh["ap"])
+    }
+  }
+
+  @Test(arguments: [false, true]) func theFormerActiveRegionStaysWhole(failsBack: Bool) async throws {
+    try await withMesh { mesh in
+      try await diverge(mesh)
+      if failsBack { try await failOver(mesh, to: "us") }
+      try await mesh.refill("us", topic: b, replaces: true)
+      try await mesh.kill("us")
+      try await mesh.restart("us")
+      await expect(failsBack ? ["kept-0", "void-0"] : ["kept-0"], in: mesh["us"])
+    }
+  }
+
+  @Test func withoutTheActiveRegionARefillNeedsPermission() async throws {
+    try await withMesh(GeoMesh.triangle) { mesh in
+      let id = try await diverge(mesh)
+      try await rebuild("ap", mesh)
+      let (refiller, order) = (
+        mesh.refiller(of: "ap", without: "eu"), RefillOrder(id: 1, region: "ap", sources: ["us"])
+      )
+      var options = RefillPlan.Options()
+      options.omitted = ["eu"]
+      #expect(try await refiller.plan(order, options).refusal?.contains("\(id)") == true)
+      options.allowsLoss = true
+      let plan = try await refiller.plan(order, options)
+      #expect(plan.refusal == nil && plan.warnings.contains { $0.contains("\(id)") })
+    }
+  }
+
+  @Test(arguments: [false, true]) func theInputOfAVoidTransactionIsRestoredUnlessItWasProcessedAgain(isRepeated: Bool)
+    async throws
+  {
+    try await withMesh { mesh in
+      let (us, eu) = (try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]))
+      try await us.subscribe()
+      try await us.producer.send(3)
+      try await us.acknowledge(["us-0"])
+      await eventually { (try? await eu.backlog()) == ["us-1", "us-2"] }
+      try await diverge(mesh, input: "us-1")
+      if isRepeated {
+        try await transact("again", in: mesh["eu"], input: "us-1")
+        await expect(["kept-0", "void-0", "again-0"], in: mesh["us"])
+      }
+      try await mesh["eu"].broker.deleter.deleteTopic(eu.name, force: true)
+      try await mesh.refill("eu", topic: eu.name)
+      await eventually { try await eu.backlog() == (isRepeated ? ["us-2"] : ["us-1", "us-2"]) }
+    }
+  }
+
+  @Test(arguments: ["1:5", "1:5+-1", "1:5+2,1:7+0", "1:18446744073709551615+1", "0:1+4000000"])
+  func invalidRangesAreRefused(text: String) {
+    #expect(throws: (any Error).self) {
+      try PolicyJSON.decode([TransactionRanges].self, from: Array("[\"\(text)\"]".utf8), what: "ranges")
+    }
+  }
+
+  // MARK: Gaps
+
+  @Test func inputsOfAThirdRegionThatArriveAfterTheGapOfTheirTransactionsAreKept() async throws {
+    try await withMesh(GeoMesh.triangle, active: "ap") { mesh in
+      let (us, eu, ap) = (
+        try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]), try SubscriptionCopy(mesh["ap"])
+      )
+      let (scope, inputs) = (ReplicationPause.Scope(to: "eu"), ["ap-0", "ap-1", "ap-2"])
+      try await ap.subscribe()
+      await eventually { (try? await eu.backlog()) == [] }
+      for source in [us, ap] {
+        _ = try await source.region.policies.pauseReplication(
+          ReplicationPause(scope, sinceMs: 1, reason: ""), force: true)
+      }
+      try await ap.producer.send(3)
+      try await failOver(mesh, to: "us")
+      for input in inputs { try await transact("from-\(input)", in: us.region, input: input) }
+      for topic in [a, b, us.name] {
+        try await us.region.broker.topics.existingTopic(topic).skipReplication(before: nil, to: "eu")
+      }
+      _ = try await us.region.policies.resumeReplication(scope)
+      try await us.flush()
+      _ = try await ap.region.policies.resumeReplication(scope)
+      await eu.wait(entries: 3)
+      try await us.producer.send(1)
+      await eu.wait(entries: 4)
+      try await us.acknowledge(["us-0"])
+      for source in [us, ap] { try await source.topic.subscriptionSync.flush(to: "eu") }
+      await eventually { try await eu.backlog() == inputs }
+    }
+  }
+
+  // MARK: Sequence IDs
+
+  @Test(arguments: [["us-eu"], ["us-ap", "ap-eu"]], [false, true])
+  func aFilledHoleLowersTheLastIDOfAStandbyOnlyIfTheOriginHadForgottenIt(links: [String], forgets: Bool) async throws {
+    try await withMesh(links, relays: links.count > 1) { mesh in
+      try await transact("p", in: mesh["us"], commits: false)
+      for topic in [a, b] {
+        try await TestProducer("p", to: topic, in: mesh["us"], from: 1).send(2)
+        if forgets { try await mesh["us"].broker.topics.existingTopic(topic).onLoop { $0.writer.forgetSequenceIDs() } }
+        try await TestProducer("p", to: topic, in: mesh["us"]).send(1)
+      }
+      await expect(["p-1", "p-2", "p-0"], in: mesh["eu"])
+      var replay = TopicProgress(maximumProducers: 10)
+      replay.judge.mirror.source = "us"
+      for entry in try await mesh["eu"].broker.topics.existingTopic(a).inTask({
+        try await $0.read(from: .earliest, maxEntries: 100)
+      }) {
+        replay.replay(entry, deduplicates: true)
+      }
+      #expect(replay.judge.deduplication.lastPersisted("p") == (forgets ? 0 : 2))
+      if links.count > 1 { try await failOver(mesh, to: "ap") }
+      try await failOver(mesh, to: "eu")
+      for topic in [a, b] { try await TestProducer("p", to: topic, in: mesh["eu"], from: 1).send(2) }
+      await expect(["p-1", "p-2", "p-0"] + (forgets ? ["p-1", "p-2"] : []), in: mesh["eu"])
+    }
+  }
+}

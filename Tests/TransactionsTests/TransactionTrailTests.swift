@@ -1,0 +1,47 @@
+import Bytes
+import LogModel
+import PulsarWire
+import TestSupport
+import Testing
+import Transactions
+
+@Suite(.oneCore) struct TransactionTrailTests {
+  private let id = TransactionID(coordinator: 0, number: 1)
+
+  /// Each word is a topic, in capitals for an orphaned ledger, and then `m` for a message, `c` for a commit or `a` for an abort.
+  private func trail(_ script: String, isImmediate: Bool = true) -> TransactionTrail {
+    var trail = TransactionTrail()
+    for (time, word) in script.split(separator: " ").enumerated() {
+      let marker = TransactionRecord.Marker(
+        outcome: word.last == "c" ? .committed : .aborted, isImmediate: isImmediate, participants: [:], entries: 1,
+        first: .earliest)
+      trail.add(
+        .init(word.last == "m" ? nil : .marker(marker), isLocal: true, storedAtMs: Int64(time), epoch: 3),
+        of: Name(word.prefix(1).lowercased()), in: word.first?.isUppercase == true ? .orphaned : .listed)
+    }
+    return trail
+  }
+
+  @Test(arguments: [
+    ("Xm Ym Xc Yc", TransactionOutcome?.none), ("Xm Ym", nil), ("Xm Ym Xa", nil), ("Xm Ym Xc", .committed),
+    ("xm ym Xc xa ya", .committed), ("xm ym Xa Ya xc yc", .committed), ("xm ym Xm Xa Ya xc yc", .aborted),
+  ])
+  func allTopicsGetOneOutcome(script: String, outcome: TransactionOutcome?) {
+    #expect(trail(script).verdict(on: id, nowMs: 5000)?.outcome == outcome)
+  }
+
+  @Test func aTopicWithoutOrphansIsCorrectedToo() {
+    #expect(trail("Xm ym zm Xc zc").logs(toCorrectTo: .committed) == [Name("y")])
+  }
+
+  @Test func aCommitInProgressIsLeftToItsCoordinator() { #expect(trail("xm ym xc").verdict(on: id, nowMs: 10) == nil) }
+
+  @Test func aCommitThatWaitedForAQuorumYieldsToAFailover() {
+    #expect(trail("Xm Ym Xc", isImmediate: false).verdict(on: id, nowMs: 5000)?.epoch == 3)
+  }
+
+  @Test func onlyATransactionWithoutALostMarkerDependsOnUnreadableLedgers() {
+    #expect(
+      ["Xm", "Xm xa", "Xm Xa", "Xm Yc", "xm xa"].map { trail($0).mayBeCommitted } == [true, true, false, false, false])
+  }
+}
