@@ -246,6 +246,13 @@ def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, conn
         assert client.receive_until(reader, b"plain") == []
         assert client.visible(topic) == [b"whole", b"plain"]
 
+    # Only `us` shows the transaction, and it is the only source.
+    client.close()
+    for topic in (debits, credits):
+        assert void["id"] in cli(sites, f"replication refill {topic} --region=eu --replace --yes")
+        assert connect(eu).visible(topic) == [b"whole", b"plain"]
+    assert json.loads(sites.run("verify", ORDERS, "--json", code=2))["verdict"] == "explained"
+
 
 def test_running_transactions_yield_each_input_once_through_failovers(sites):
     def is_in_force(site, topic):

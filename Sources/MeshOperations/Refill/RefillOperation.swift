@@ -90,13 +90,20 @@ package struct RefillCancellation: MeshOperation {
     let name: String = client?.name ?? target
     let others: RefillPeers = try await RefillPeers(of: name, client, request, in: &regions)
     let reached: [RegionClient] = others.available + [client].compactMap { $0 }
+    // The run reports a target that does not answer.
+    let order: RefillOrder? = try? await client?.refillState(of: request.namespace, to: name).order
+    let partial: Finding = Finding(
+      .operation, .warning, of: .init(region: name),
+      "The rest of the history reaches \(name) without the refill's verdicts, so \(name) may show parts of void transactions. "
+        + "Refill the unfinished topics with --replace.")
     return Plan(
       target: name, targetFailure: failure, regions: reached.filter { !request.omitted.contains($0.name) },
-      findings: others.unavailable.map {
-        Finding(
-          .operation, .warning, of: .init(region: $0.name),
-          "\($0.name) is unreachable. If it returns, repeat this command with --from \($0.name).")
-      })
+      findings: (order?.voidTransactions == nil ? [] : [partial])
+        + others.unavailable.map {
+          Finding(
+            .operation, .warning, of: .init(region: $0.name),
+            "\($0.name) is unreachable. If it returns, repeat this command with --from \($0.name).")
+        })
   }
 
   /// Returns whether a refill was in progress.
