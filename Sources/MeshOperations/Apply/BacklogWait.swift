@@ -24,7 +24,8 @@ struct BacklogWait {
       let unknown: String = "an unknown number of messages"
       guard let row = rows[["\(namespace)", target]] else { return measured.contains(target) ? nil : unknown }
       guard let count = row.behindMessages else { return unknown }
-      guard count > 0, row.behindSeconds ?? .infinity >= elapsedSeconds else { return nil }
+      // Ages are rounded, and a topic that has moved was stamped by another broker's clock.
+      guard count > 0, row.behindSeconds ?? .infinity >= elapsedSeconds - 1 else { return nil }
       return "up to \(count) message\(count == 1 ? "" : "s")"
     }
   }

@@ -43,8 +43,8 @@ import Testing
       let report = LagReport(region: "us", incarnation: 1, asOfMs: 0, links: [], namespaces: [row])
       return BacklogWait.Reading(report, after: .seconds(5)).remainder(of: try NamespaceName("a/b"), to: target)
     }
-    #expect(try remainder(9, age: 4.9) == nil)
-    #expect(try remainder(9, age: 5.1) == "up to 9 messages")
+    #expect(try remainder(9, age: 3.9) == nil)
+    #expect(try remainder(9, age: 4.999) == "up to 9 messages")
     #expect(try remainder(nil, age: nil) == "an unknown number of messages")
     #expect(try remainder(0, age: 0, to: "ap") == "an unknown number of messages")
   }
