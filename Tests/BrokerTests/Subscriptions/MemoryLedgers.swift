@@ -8,7 +8,7 @@ import Ledgers
 /// Ledgers in memory, for tests of what stands on a topic's log.
 final class MemoryLedgers: LedgerProvider {
   private struct State {
-    var entries: [Int64: [ByteBuffer]] = [:]
+    var entries: [Int64: [LedgerEntry]] = [:]
     var nextID: Int64 = 1
     var readsThatFail = 0
   }
@@ -35,7 +35,7 @@ final class MemoryLedgers: LedgerProvider {
     guard let entries = state.withLockedValue({ $0.entries[id] }) else { throw LedgerError.noSuchLedger(id) }
     return Reader(
       id: id, lastEntry: Int64(entries.count - 1),
-      length: entries.reduce(0) { $0 + Int64($1.readableBytes) }, ledgers: self, loop: loop)
+      length: entries.last?.cumulativeLength ?? 0, ledgers: self, loop: loop)
   }
 
   func delete(_ id: Int64) async throws { state.withLockedValue { $0.entries[id] = nil } }
@@ -43,7 +43,9 @@ final class MemoryLedgers: LedgerProvider {
   private func append(_ id: Int64, _ payload: ByteBuffer) -> Result<Int64, LedgerError> {
     state.withLockedValue { state in
       guard let count = state.entries[id]?.count else { return .failure(.noSuchLedger(id)) }
-      state.entries[id]?.append(payload)
+      let length = (state.entries[id]?.last?.cumulativeLength ?? 0) + Int64(payload.readableBytes)
+      state.entries[id]?.append(
+        LedgerEntry(ledgerID: id, entryID: Int64(count), cumulativeLength: length, payload: payload))
       return .success(Int64(count))
     }
   }
@@ -60,11 +62,9 @@ final class MemoryLedgers: LedgerProvider {
       var found: LedgerEntries = []
       var bytes = 0
       for entry in range {
-        let payload = entries[Int(entry)]
-        bytes += payload.readableBytes
+        bytes += entries[Int(entry)].payload.readableBytes
         if !found.isEmpty, bytes > maxBytes { break }
-        found.append(
-          LedgerEntry(ledgerID: id, entryID: entry, cumulativeLength: (entry + 1) * 100, payload: payload))
+        found.append(entries[Int(entry)])
       }
       return .success(found)
     }
