@@ -3,6 +3,7 @@ import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.pulsar.client.admin.PulsarAdmin;
 import org.apache.pulsar.client.api.*;
 import org.apache.pulsar.client.api.transaction.*;
 import org.apache.pulsar.client.impl.PulsarClientImpl;
@@ -58,6 +59,9 @@ public class TransactionClients {
       case "value": return ((Message<?>) target).getValue();
       case "has_message": return done(((Reader<?>) target).hasMessageAvailableAsync());
       case "acknowledge": return acknowledge((Consumer<?>) target, ((Message<?>) object("message")).getMessageId());
+      case "acknowledge_each": return acknowledgeEach((Consumer<?>) target, request.get("count").getAsInt());
+      case "is_at_end": return ((Consumer<?>) target).hasReachedEndOfTopic();
+      case "peek": return peek(TransactionIsolationLevel.valueOf(text("level")));
       case "redeliver": ((Consumer<?>) target).redeliverUnacknowledgedMessages(); return null;
       case "pipeline": return keep(new Pipeline((PulsarClient) target, object("consumer"), object("first"), object("second")));
       case "progress": return ((Pipeline) target).progress();
@@ -96,6 +100,17 @@ public class TransactionClients {
   static Object acknowledge(Consumer<?> consumer, MessageId id) throws Exception {
     Transaction transaction = object("transaction");
     return done(request.has("cumulative") ? consumer.acknowledgeCumulativeAsync(id, transaction) : consumer.acknowledgeAsync(id, transaction));
+  }
+
+  static Object acknowledgeEach(Consumer<?> consumer, int count) throws Exception {
+    for (int done = 0; done < count; done++) acknowledge(consumer, consumer.receive(WAIT_SECONDS, TimeUnit.SECONDS).getMessageId());
+    return null;
+  }
+
+  static List<String> peek(TransactionIsolationLevel level) throws Exception {
+    try (var admin = PulsarAdmin.builder().serviceHttpUrl(text("url")).build()) {
+      return admin.topics().peekMessages(text("topic"), "s", 10, false, level).stream().map(one -> new String(one.getData())).toList();
+    }
   }
 
   /** Copies each input to two topics. It remembers no inputs, so only transactions keep it from repeating or losing one. */

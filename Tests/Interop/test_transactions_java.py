@@ -83,6 +83,38 @@ def ledgers(region, topic):
     return region.admin("GET", f"{path(topic)}/internalStats")["ledgers"]
 
 
+def test_a_pipeline_drains_a_terminated_topic(region, client, topic):
+    consumer, producer = client.consumer(topic=topic), client.producer(topic=topic, settings=UNBATCHED)
+    producer.send("a", "b")
+    producer.close()
+    last = region.admin("POST", f"{path(topic)}/terminate")
+    for end in ("abort", "commit"):
+        transaction = client.begin()
+        consumer.acknowledge_each(count=2, transaction=transaction)
+        assert not consumer.is_at_end()
+        getattr(transaction, end)()
+    eventually(consumer.is_at_end)
+    region.admin("PUT", f"{path(topic)}/unload")
+    assert region.admin("POST", f"{path(topic)}/terminate") == last
+    assert client.reader(topic=topic).rest() == ["a", "b"]
+    with pytest.raises(JavaError, match="TopicTerminated"):
+        client.producer(topic=topic)
+
+
+def test_a_peek_follows_its_isolation_level(java, region, client, topic):
+    client.consumer(topic=topic).close()
+    producer = client.producer(topic=topic, settings=UNBATCHED)
+    transactions = {value: client.begin() for value in ("committed", "aborted", "open")}
+    for value, transaction in transactions.items():
+        producer.send(value, transaction=transaction)
+    producer.send("plain")
+    transactions["committed"].commit()
+    transactions["aborted"].abort()
+    for level, values in ("READ_COMMITTED", ["committed"]), ("READ_UNCOMMITTED", [*transactions, "plain"]):
+        assert java.call("peek", url=region.admin_url, topic=topic, level=level) == values
+    transactions["open"].abort()
+
+
 def backlog(region, topic):
     return region.admin("GET", f"{path(topic)}/stats")["subscriptions"]["s"]["msgBacklog"]
 
