@@ -20,10 +20,16 @@ struct EvidenceScan: Sendable {
   private let lastUndrainedEpoch: Int
   /// Nil unless the topic is replicated to another region that is active.
   private let backlog: Backlog?
+  /// With three regions, a failover can collect the last records of a commit whose messages its target got as history. The
+  /// target then calls it void and still shows it, so only messages prove a verdict.
+  private let trustsRecords: Bool
   private var evidence: TransactionEvidence = TransactionEvidence()
   private var inputs: VoidInputs = VoidInputs()
 
-  init(_ question: TransactionEvidence.Question, local: OriginKey, lastUndrainedEpoch: Int, backlog: Backlog?) {
+  init(
+    _ question: TransactionEvidence.Question, local: OriginKey, lastUndrainedEpoch: Int, backlog: Backlog?, peers: Int
+  ) {
+    trustsRecords = peers <= 1
     (self.question, self.local, self.lastUndrainedEpoch, self.backlog) = (question, local, lastUndrainedEpoch, backlog)
   }
 
@@ -48,10 +54,11 @@ struct EvidenceScan: Sendable {
   mutating func add(_ entry: TransactionEntry, at position: Position, _ disposition: TransactionDisposition) throws {
     let id: TransactionID = entry.id
     switch (question, entry.content, disposition) {
-    case (.suspects, .messages, .hidden), (.suspects, .record(.intent), .hidden): evidence.hidden.insert(id)
+    case (.suspects, .messages, .hidden): evidence.hidden.insert(id)
+    case (.suspects, .record(.intent), .hidden) where trustsRecords: evidence.hidden.insert(id)
     case (.suspects(let active), .messages, .committed): noteArrival(of: entry, at: position, in: active)
     case (.suspects, .record(.marker(let marker)), _):
-      if marker.outcome == .void { evidence.voided.insert(id) }
+      if marker.outcome == .void, trustsRecords { evidence.voided.insert(id) }
       if marker.outcome == .aborted, evidence.hidden.remove(id) == nil { evidence.aborted.insert(id) }
     case (.outcomes(let ids), .messages, .committed) where ids.contains(id):
       evidence.shown.insert(id)

@@ -17,9 +17,12 @@ extension Topic {
     -> TransactionEvidence
   {
     try await inTask { topic in
+      let regions: Set<String> = topic.sharedPolicies.value.plan.remoteClusters.union(
+        topic.watermarks.keys.map(\.region))
       var scan: EvidenceScan = EvidenceScan(
         question, local: OriginKey(region: topic.localCluster, incarnation: topic.incarnation),
-        lastUndrainedEpoch: topic.lastUndrainedEpoch, backlog: topic.backlogToActiveRegion)
+        lastUndrainedEpoch: topic.lastUndrainedEpoch, backlog: topic.backlogToActiveRegion,
+        peers: regions.subtracting([topic.localCluster]).count)
       var next: Position? = question != .standing && topic.transactions.isUsed ? start : nil
       let (end, deadline): (Position, NIODeadline) = (topic.log.lastConfirmed, .now() + .seconds(2))
       while let position = next, !scan.isFull, .now() < deadline {

@@ -1,3 +1,4 @@
+import Access
 import EventLoops
 import PulsarWire
 import TestSupport
@@ -153,6 +154,17 @@ import Transactions
       try await mesh.restart("us")
       await expect(failsBack ? ["kept-0", "void-0"] : ["kept-0"], in: mesh["us"])
     }
+  }
+
+  @Test(arguments: [1, 2]) func aVoidMarkerProvesNothingWhereFailoversCollect(peers: Int) throws {
+    var scan = EvidenceScan(
+      .suspects(active: nil), local: OriginKey(region: "us", incarnation: 1), lastUndrainedEpoch: 2, backlog: nil,
+      peers: peers)
+    let id = TransactionID(coordinator: 0, number: 1)
+    let marker = TransactionRecord.Marker(
+      outcome: .void, isImmediate: true, participants: [:], entries: 0, first: .earliest)
+    try scan.add(TransactionEntry(id: id, content: .record(.marker(marker))), at: .earliest, .committed(isAtomic: true))
+    #expect(scan.result.voided == (peers == 1 ? [id] : []))
   }
 
   @Test func withoutTheActiveRegionARefillNeedsPermission() async throws {
