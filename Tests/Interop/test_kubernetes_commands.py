@@ -274,14 +274,12 @@ def test_bookies_are_emptied_before_they_leave_and_can_return(api, tmp_path):
             return {one["bookieId"]: one["state"] for one in cluster.admin("GET", "/api/v1/bookie/list_all")}
 
         def is_used():
-            ledgers = cluster.admin("GET", "/api/v1/ledger/page")["ledgers"]
-            return any("bookie-3" in part["ensemble"] for ledger in ledgers for part in ledger["segments"])
+            return json.loads(cluster.cli("ledgers", "list", "--bookie=bookie-3", "--json"))
 
         client = connect(cluster.url)
-        for number in range(100):
+        for number in range(20):
+            client.subscribe(f"topic-{number}", "s")
             client.create_producer(f"topic-{number}").send(b"kept")
-            if is_used():
-                break
         client.close()
         cluster.admin("PUT", "namespaces/public/default/unload")
         assert is_used()
@@ -300,6 +298,24 @@ def test_bookies_are_emptied_before_they_leave_and_can_return(api, tmp_path):
         scale(4, "--finish", address=address)
         eventually(lambda: states()["bookie-3"] == "writable", within=60)
         assert api.state == {"bookies": "4"}
+
+
+def test_a_segment_without_entries_is_not_stored_on_its_bookies(tmp_path):
+    def ledgers(*flags):
+        return json.loads(cluster.cli("ledgers", "list", "--topic=public/default/idle", "--json", *flags))
+
+    with Cluster(tmp_path, brokers=1, managedLedgerDefaultEnsembleSize=2) as cluster:
+        cluster.admin("PUT", "persistent/public/default/idle/subscription/s")
+        client = connect(cluster.url)
+        client.create_producer("idle").send(b"kept")
+        client.close()
+        cluster.cli("autorecovery", "disable")
+        first = ledgers()[0]["segments"][0]["ensemble"]
+        cluster.end(first[0], signal.SIGTERM)
+        [successor] = set(eventually(lambda: ledgers()[0]["segments"][1]["ensemble"], within=60)) - set(first)
+        cluster.admin("PUT", "namespaces/public/default/unload")
+        eventually(lambda: ledgers("--state=CLOSED", f"--bookie={first[1]}"))
+        assert not ledgers("--state=CLOSED", f"--bookie={successor}")
 
 
 def test_a_bookie_that_starts_or_stops_is_listed_exactly_once(tmp_path):

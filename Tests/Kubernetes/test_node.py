@@ -112,7 +112,7 @@ def test_a_scale_down_decommissions_the_bookie_first(shell, us, applications):
     shell.follow("scale")
     us.await_ready()
     assert us.replaced_since(pods) == {"meridian-bookie-3"} and "meridian-bookie-3" not in us.pods()
-    assert not ledgers()
+    assert not ledgers(), repr(ledgers())
     applications.check()
 
 

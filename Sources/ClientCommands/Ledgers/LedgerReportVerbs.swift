@@ -69,7 +69,10 @@ enum LedgerReportVerbs {
     private func isWanted(_ ledger: JSONValue) -> Bool {
       if let state, ledger["state"].text != state.uppercased() { return false }
       if let bookie {
-        let names = ledger["segments"].array.flatMap { $0["ensemble"].array.map(\.text) }
+        // A ledger can be closed before its last segment gets an entry. No repair changes that segment.
+        let last: Int64 = ledger["lastEntry"].integerValue ?? .max
+        let names = ledger["segments"].array.filter { $0["firstEntry"].integerValue ?? 0 <= last }
+          .flatMap { $0["ensemble"].array.map(\.text) }
         guard names.contains(bookie) else { return false }
       }
       guard let topic else { return true }
