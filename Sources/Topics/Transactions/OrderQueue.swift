@@ -117,6 +117,9 @@ final class OrderQueue: @unchecked Sendable {
         return nil
       }
       switch desk.gate.decide(order, desk.buffer, standing, refusal: topic.transactionRefusal) {
+      case .store(.begin, _) where topic.inboundRefill?.holdsProducers == true:
+        // A record is a local entry too, and the region's history cannot be restored after one.
+        completion(.retry(reason: "a refill holds the topic's producers"))
       case .store(let record, let isAtomic): return (order.id, record, isAtomic)
       case .reply(let reply): completion(reply)
       case .enrolled:
