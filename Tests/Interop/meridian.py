@@ -124,13 +124,15 @@ class Witness(Region):
 class Mesh:
     """A mesh of `meridian mesh up --detach`, on free ports."""
 
-    def __init__(self, directory, regions=("us", "eu"), rtt="0ms", namespace="demo/orders", options=None):
+    def __init__(
+        self, directory, regions=("us", "eu"), rtt="0ms", namespace="demo/orders", options=None, take=free_ports
+    ):
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True, exist_ok=True)
         self.data = self.directory / "mesh"
         self.names = list(regions)
         self.namespace = namespace
-        ports = free_ports(3 * len(regions))
+        ports = take(3 * len(regions))
         self.ports = {name: ports[3 * i : 3 * i + 3] for i, name in enumerate(regions)}
         lines = ["regions:"]
         for name, (pulsar_port, tls_port, admin_port) in self.ports.items():

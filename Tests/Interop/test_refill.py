@@ -10,6 +10,7 @@ import pytest
 import requests
 from guarded import bearer
 from meridian import BINARY, Mesh, eventually, quiet
+from ports import PortBlock
 from sites import Sites
 
 TOPIC = "persistent://acme/orders/t"
@@ -145,8 +146,11 @@ def test_one_topic_is_held_cancelled_and_replaced(tmp_path):
         cli(sites, "verify acme/orders")
 
 
-def test_a_throttled_refill_of_two_brokers_is_interrupted_and_continued(tmp_path):
-    mesh = Mesh(tmp_path)
+def test_a_throttled_refill_of_two_brokers_is_interrupted_and_continued(tmp_path, request):
+    # A cluster also uses ports up to 107 above its own, which could lie in another worker's block.
+    block = PortBlock()
+    request.addfinalizer(block.release)
+    mesh = Mesh(tmp_path, take=block.take)
     text = mesh.topology.read_text().replace("us: { ", "us: { brokers: 2, bookies: 3, ")
     mesh.topology.write_text(text.replace("deduplication: true", "retentionTime: 1d"))
 
