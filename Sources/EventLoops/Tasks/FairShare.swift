@@ -1,6 +1,6 @@
 /// Divides a limit among owners whose requests are refused rather than queued.
 ///
-/// Three quarters go to whoever comes first. Beyond that, an owner must hold less than a quarter of what is still free, so
+/// Three quarters are open to any owner. Beyond that, an owner must hold less than a quarter of what is still free, so
 /// those that have filled the first part cannot take the rest.
 package struct FairShare: Sendable {
   package let limit: Int
