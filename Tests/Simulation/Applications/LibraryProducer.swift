@@ -12,6 +12,8 @@ final class LibraryProducer: @unchecked Sendable {
     var metadata: MessageMetadata
     let payload: ByteBuffer
     let lastID: Int64
+    /// Its refusal can arrive after the split, because it follows the receipts of earlier entries, which await the quorum.
+    var wasSentInSplit: Bool = false
   }
 
   let client: LibraryClient
@@ -154,7 +156,7 @@ final class LibraryProducer: @unchecked Sendable {
       case .refusal(let error):
         // After any other error, the libraries reconnect and resend.
         let isFinal: Bool = [.checksumError, .notAllowedError].contains(error.error)
-        if isFinal, !witness.isSplit {
+        if isFinal, !witness.isSplit, pending.first?.wasSentInSplit != true {
           witness.report("R14, sends", "\(link.region.name) fails a send of \(label): \(error.message)")
         }
         guard isFinal, sent > 0,
@@ -170,6 +172,7 @@ final class LibraryProducer: @unchecked Sendable {
           let version: Data = try await version(of: schema, link)
           pending[sent].metadata.schemaVersion = ByteBuffer(bytes: version)
         }
+        pending[sent].wasSentInSplit = witness.isSplit
         send(pending[sent], link)
         sent += 1
       }
