@@ -1,3 +1,4 @@
+import PulsarWire
 import Catalog
 import Election
 import EventLoops

@@ -123,9 +123,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     var getsBrokerEntryMetadata: Bool = false
 
     /// The C++ client, and those built on it, drop the connection at a command they do not know.
-    var isCPlusPlus: Bool {
-      version.hasPrefix("Pulsar-CPP") || version.hasPrefix("Pulsar-Python") || version.hasPrefix("Pulsar-Node")
-    }
+    var isCPlusPlus: Bool { ClientFamily(version: version) == .cPlusPlus }
   }
 
   /// Whether the connection takes more bytes; from any loop.

@@ -48,7 +48,7 @@ extension RejectionReply {
       // this code.
       code = .notAllowedError
       sequel = .closeBeforeError
-    case .other: break
+    case .rust, .meridian, .other: break
     }
   }
 }

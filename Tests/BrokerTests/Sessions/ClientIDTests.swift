@@ -1,3 +1,4 @@
+import PulsarWire
 import Access
 import EventLoops
 import TestSupport
