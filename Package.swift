@@ -174,7 +174,7 @@ let targets: [Target] = [
     "MeshHealth",
     [
       "Access", "AdminAPI", "AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "LinkWire",
-      "Members", "MetadataStore", "PulsarClient", "Statistics", "Transport", "Verification",
+      "Members", "MetadataStore", "PulsarClient", "PulsarWire", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
   floor(

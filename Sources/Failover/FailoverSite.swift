@@ -69,6 +69,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var address: BrokerAddress
   /// True if `address` is the configured public address.
   package var isAddressPublic: Bool?
+  /// True if clients that need a routing proxy can be sent here.
+  package var routesProxiedClients: Bool?
   /// True while the region is closed to clients.
   package var isClosed: Bool?
   /// The regions that it replicates the namespace to.

@@ -28,6 +28,7 @@ struct FailoverPart: Codable, Sendable {
   var pending: [String] = []
   var topics: [FailoverFacts.Topic] = []
   var clients: [FailoverFacts.Client] = []
+  var libraries: [ConnectedLibrary]?
   var cuts: [FailoverCut] = []
   var divergence: [TopicDivergence] = []
   /// The topics whose cuts or divergence are complete. Absent if the broker runs an earlier release.
@@ -47,6 +48,7 @@ struct FailoverPart: Codable, Sendable {
     pending += other.pending
     topics += other.topics
     clients += other.clients
+    if let more = other.libraries { libraries = (libraries ?? []) + more }
     cuts += other.cuts
     divergence += other.divergence
     if let more = other.finished, finished?.append(contentsOf: more) == nil { finished = more }
@@ -97,6 +99,7 @@ extension FailoverOrder {
     all.add(rest)
     all.transactions?.limit()
     if case .facts = self {
+      all.libraries = ConnectedLibrary.examples(of: await broker.sessions.collect { $0.libraries(in: namespace) })
       all.clients += await broker.sessions.collect {
         $0.failoverClients.filter { $0.namespace == namespace }.map(\.client)
       }
@@ -136,6 +139,16 @@ extension ClientSession {
     }
     for case .open(let topic, _, _, _, _) in consumers.values { uses.append((topic.name, "consume")) }
     return uses
+  }
+
+  /// Empty if the connection does not use the namespace.
+  fileprivate func libraries(in namespace: NamespaceName) -> [ConnectedLibrary] {
+    guard let client, let topic = topicUses.map(\.topic).filter({ $0.namespace == namespace }).min() else { return [] }
+    return [
+      ConnectedLibrary(
+        version: client.version, role: identity.principal.role?.text, topic: topic.partitionedTopic.description,
+        isProxied: client.isProxied)
+    ]
   }
 
   var failoverClients: [(namespace: NamespaceName, client: FailoverFacts.Client)] {

@@ -118,6 +118,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
       topics: topics.sorted { $0.name < $1.name },
       clients: Set(part.clients).sorted { ($0.role, $0.topic, $0.action) < ($1.role, $1.topic, $1.action) },
       problems: part.pending)
+    facts.libraries = ConnectedLibrary.examples(of: part.libraries ?? [])
     facts.uncheckedTopics = part.uncheckedTopics
     if target == local { facts.storageProblem = await testStorage() }
     return facts
@@ -367,6 +368,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     state.pending = pending
     state.epochsLeft = home.epochsLeft
     if broker.initialConfiguration.publicAddress != nil { state.isAddressPublic = true }
+    if broker.initialConfiguration.publicAddress != nil { state.routesProxiedClients = true }
     if broker.transactions.isEnabled { state.hasTransactions = true }
     if broker.clientGate.isClosed { state.isClosed = true }
     let pauses: [String: ReplicationPause] = broker.policies.pausedDestinations(of: namespace)

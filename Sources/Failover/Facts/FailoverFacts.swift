@@ -110,6 +110,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
   package var topics: [Topic]
   /// Empty without authentication.
   package var clients: [Client]
+  /// Examples of the connected clients; nil if there are none, or from an earlier release.
+  package var libraries: [ConnectedLibrary]?
   /// Why the lists are incomplete; empty if they are complete.
   package var problems: [String]
   /// As ``FailoverState/uncheckedTopics``.

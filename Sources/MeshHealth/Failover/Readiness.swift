@@ -74,7 +74,7 @@ package struct Readiness: Sendable {
       ).findings
     }
     // Nothing here can stop a forced failover, whose clients are already down.
-    let fitness: [Finding] = (TargetFitness(self).findings + (transactions ?? [])).map {
+    let fitness: [Finding] = (TargetFitness(self).findings + LibraryCheck(self).findings + (transactions ?? [])).map {
       isForced ? $0.rated(min($0.severity, .warning)) : $0
     }
     return (missing + FailoverChecks(self).findings + fitness).worstFirst

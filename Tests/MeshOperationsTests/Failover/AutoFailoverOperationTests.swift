@@ -155,7 +155,7 @@ import Testing
       serviceURL: "pulsar://us:1", serviceURLTLS: "", webServiceURL: "http://us:2", webServiceURLTLS: "")
     let watch = PythonRegionWatch(of: .publicDefault, at: [address], usesTLS: false)
     func code(_ language: ClientLanguage) -> String {
-      language.settings(url: "pulsar://us:1", trustFile: nil, tokenFile: nil, timeouts: .automatic, watch: watch)
+      language.source(ClientSettings(namespace: .publicDefault, hosts: [], timeouts: .automatic, watch: watch)) ?? ""
     }
     let keepAlive = ClientTimeouts.automatic.java["keepAliveIntervalSeconds"] ?? 0
     #expect(

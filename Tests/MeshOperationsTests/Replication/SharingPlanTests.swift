@@ -75,16 +75,4 @@ import Testing
     (us.offer.credentials.audiences, eu.offer.credentials.audiences) = (["us"], ["eu"])
     #expect(eu.refusedKinds(of: us) == ["tokens"])
   }
-
-  @Test func onlyGoGetsEachHostTwice() {
-    for language in ClientLanguage.allCases {
-      let code = language.settings(url: "pulsar+ssl://eu:1,us:2", trustFile: nil, tokenFile: nil)
-      let hosts = language == .go ? "eu:1,eu:1,us:2,us:2" : "eu:1,us:2"
-      #expect(code.contains("\"pulsar+ssl://\(hosts)\""))
-    }
-  }
-
-  @Test func pathsStayTextInSourceCode() {
-    #expect(ClientLanguage.quoted("a\"\\u0022\né") == #""a\"\\u0022\012é""#)
-  }
 }

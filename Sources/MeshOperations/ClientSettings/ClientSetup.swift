@@ -2,6 +2,7 @@ import AdminClient
 import Catalog
 import EventLoops
 import Failover
+import Inputs
 import PulsarClient
 import PulsarWire
 import Telemetry
@@ -14,9 +15,20 @@ package struct ClientSetup: Encodable, Sendable {
     package let serviceUrl: String
   }
 
+  /// Where applications find their token. The file is not read.
+  package struct TokenFile: Sendable {
+    let path: String
+    /// For settings that need a URL.
+    let absolute: String
+
+    package init(path: String, absolute: String) { (self.path, self.absolute) = (path, absolute) }
+  }
+
   package let namespace: String
   package let regions: [Region]
   package let serviceUrl: String
+  /// The URL of the load balancer; nil without one.
+  package let balancerUrl: String?
   /// Nil if the clients do not use TLS.
   package let trustFile: String?
   /// Source code, by language.
@@ -30,9 +42,10 @@ package struct ClientSetup: Encodable, Sendable {
   package private(set) var warnings: [String] = []
 
   /// Writes the trust bundle, and tests it against each region.
-  /// - Parameter tokenFile: only appears in the settings.
+  /// - Parameter balancer: where clients will reach HAProxy, which need not run yet.
   package init(
-    of namespace: NamespaceName, in mesh: FailoverMesh, trustFile: String, tokenFile: String, group: any EventLoopGroup
+    of namespace: NamespaceName, in mesh: FailoverMesh, trustFile: String, tokenFile: TokenFile, balancer: HostText?,
+    group: any EventLoopGroup
   ) async throws {
     self.namespace = namespace.description
     let survey: FailoverSurvey = try await mesh.survey(of: namespace)
@@ -57,9 +70,12 @@ package struct ClientSetup: Encodable, Sendable {
       throw MeshError(
         "the regions have no scheme in common: all need a pulsar+ssl:// address, or all a pulsar:// address")
     }
-    let scheme: String = usesTLS ? "pulsar+ssl://" : "pulsar://"
-    serviceUrl =
-      scheme + regions.map { $0.serviceUrl.trimmingPrefix(scheme).prefix { $0 != "/" } }.joined(separator: ",")
+    let hosts: [RegionHost] = try zip(clients, addresses).flatMap {
+      try RegionHost.all(of: $0.name, at: $1, usesTLS: usesTLS)
+    }
+    var values = ClientSettings(namespace: namespace, hosts: hosts, activeRegion: survey.home.region)
+    values.balancer = try balancer.map { try Self.endpoint(ofBalancer: $0, before: hosts, usesTLS: usesTLS) }
+    (serviceUrl, balancerUrl) = (values.urlOfAllRegions, values.balancer?.url)
     self.trustFile = usesTLS ? trustFile : nil
     let isAutomatic: Bool = survey.states.values.contains { $0.auto?.isDisabled == false }
     let timeouts: ClientTimeouts = isAutomatic ? .automatic : .manual
@@ -73,6 +89,12 @@ package struct ClientSetup: Encodable, Sendable {
             ? "Give every region an HTTP address to get settings that avoid this."
             : "ActiveRegion avoids this if the application can reach the regions' HTTP ports."))
     }
+    notes.append(
+      "Java's ActiveRegion polls the regions' HTTP ports. If it cannot reach them, it only leaves a host that is down.")
+    notes.append(
+      balancer == nil
+        ? "Rust, Flink, Spark and Pulsar's connectors need one address for all regions. For their settings, add --address."
+        : "Redirects bypass HAProxy, so its clients must also be able to reach each region.")
     if usesTLS {
       try await Self.writeBundle(of: clients, to: trustFile)
       notes.append(
@@ -80,18 +102,30 @@ package struct ClientSetup: Encodable, Sendable {
           + "region or witness that it polls into a trust store with keytool, and set javax.net.ssl.trustStore and "
           + "javax.net.ssl.trustStorePassword.")
     }
-    try await checkAddresses(group: group)
+    try await checkAddresses(of: hosts, group: group)
     let needsToken: Bool = try await checkCredentials(of: clients, namespace)
     if survey.home.region == nil {
       warnings.append(
         "All regions are active, so this URL spreads clients over them. Run first: meridian failover run \(namespace) --to REGION"
       )
     }
-    for language in ClientLanguage.allCases {
-      settings[language.rawValue] = language.settings(
-        url: serviceUrl, trustFile: self.trustFile, tokenFile: needsToken ? tokenFile : nil, timeouts: timeouts,
-        watch: watch)
+    (values.trustFile, values.token) = (self.trustFile, needsToken ? tokenFile : nil)
+    (values.timeouts, values.watch) = (timeouts, watch)
+    for language in ClientLanguage.allCases { settings[language.rawValue] = language.source(values) }
+  }
+
+  static func endpoint(ofBalancer given: HostText, before hosts: [RegionHost], usesTLS: Bool) throws
+    -> RegionHost.Endpoint
+  {
+    let address = HostText(host: given.host, port: given.port ?? (usesTLS ? 6651 : 6650))
+    if let host = hosts.first(where: { $0.service.address == address }) {
+      throw MeshError("\(address) is the address of region \(host.region): expected the address of the load balancer")
     }
+    if let host = hosts.first(where: { $0.web == nil }) {
+      throw MeshError(
+        "region \(host.region) has no HTTP address for HAProxy's health check: add one to its publicServiceUrls")
+    }
+    return RegionHost.Endpoint(scheme: usesTLS ? "pulsar+ssl" : "pulsar", address: address)
   }
 
   /// A region announces its next CA too. A proxy can have another CA, which only the operator's context shows.
@@ -111,23 +145,52 @@ package struct ClientSetup: Encodable, Sendable {
     }
   }
 
-  private mutating func checkAddresses(group: any EventLoopGroup) async throws {
+  private mutating func checkAddresses(of hosts: [RegionHost], group: any EventLoopGroup) async throws {
     var options: ConnectionOptions = ConnectionOptions()
     options.connectionTimeout = .seconds(5)
     options.tls = try await NIOThreadPool.singleton.runIfActive { [trustFile] in
       try trustFile.map { try TLSContext(TLSConfiguration(trustRootsFile: $0), role: .client) }
     }
     for region in regions {
-      do {
-        let connection: PulsarConnection = try await PulsarConnection.connect(
-          to: ServiceAddress(region.serviceUrl), options: options, on: group.any(), logger: Logger(label: "failover")
-        ).get()
-        connection.eventLoop.execute { connection.close() }
-      } catch PulsarClientError.broker(.authenticationError, _) {
-        continue
-      } catch {
+      if let error = await Self.failure(toReach: region.serviceUrl, options, group) {
         warnings.append("Failed to connect to \(region.name) at \(region.serviceUrl) from this machine: \(error)")
+      } else if let balancerUrl, trustFile != nil {
+        try await checkName(of: balancerUrl, at: hosts.filter { $0.region == region.name }, options, group)
       }
+    }
+  }
+
+  /// A standby's certificate is otherwise first verified in a failover.
+  private mutating func checkName(
+    of url: String, at hosts: [RegionHost], _ options: ConnectionOptions, _ group: any EventLoopGroup
+  ) async throws {
+    for host in hosts {
+      var options: ConnectionOptions = options
+      options.proxy = try ServiceAddress(host.service.url)
+      guard let error = await Self.failure(toReach: url, options, group) else { continue }
+      // A proxy knows no broker of that name, but has then completed the handshake.
+      if case PulsarClientError.broker = error { continue }
+      var text: String = "Clients of \(url) cannot use \(host.region) at \(host.service.address): \(error)"
+      if case PulsarClientError.tls = error {
+        text += ". Add the name to its certificates: EXTRA_CERT_NAMES on a site, certificates.extraNames in the chart."
+      }
+      warnings.append(text)
+    }
+  }
+
+  private static func failure(toReach url: String, _ options: ConnectionOptions, _ group: any EventLoopGroup) async
+    -> (any Error)?
+  {
+    do {
+      let connection: PulsarConnection = try await PulsarConnection.connect(
+        to: ServiceAddress(url), options: options, on: group.any(), logger: Logger(label: "failover")
+      ).get()
+      connection.eventLoop.execute { connection.close() }
+      return nil
+    } catch PulsarClientError.broker(.authenticationError, _) {
+      return nil
+    } catch {
+      return error
     }
   }
 

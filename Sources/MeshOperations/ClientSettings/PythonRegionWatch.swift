@@ -23,7 +23,7 @@ struct PythonRegionWatch: Sendable {
   /// Defines `ActiveRegion`. The arguments are Python expressions.
   func source(url: String, trust: String, authentication: String) -> String {
     let regions: [String] = probes.map {
-      "        \(ClientLanguage.quoted($0.url)):\n            \(ClientLanguage.quoted($0.serviceURL)),"
+      "        \(SourceText.quoted($0.url)):\n            \(SourceText.quoted($0.serviceURL)),"
     }
     return """
       import ssl, threading, urllib.request
