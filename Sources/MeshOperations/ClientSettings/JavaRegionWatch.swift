@@ -32,7 +32,8 @@ struct JavaRegionWatch {
       \(constructor)
           String[] find() {
               if (isActive(current)) return current;
-              for (String[] host : hosts) if (host != current && isActive(host) && isUp(host)) return host;
+              for (String[] host : hosts)
+                  if (host != current && isActive(host) && isUp(host)) return isActive(current) ? current : host;
               if (isUp(current)) return current;
               for (String[] host : hosts) if (host != current && isUp(host)) return host;
               return current;
