@@ -20,8 +20,12 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let transactions: LinkCapabilities = LinkCapabilities(rawValue: 1 << 59)
   /// After a failover, no earlier stream of the old active region moves the watermark that a new stream was opened with.
   package static let finalWatermarks: LinkCapabilities = LinkCapabilities(rawValue: 1 << 58)
+  /// A request for a stream's turn may carry an epoch start.
+  package static let epochStarts: LinkCapabilities = LinkCapabilities(rawValue: 1 << 57)
   /// The extensions of streams that every broker of this release accepts.
-  package static let streams: LinkCapabilities = [.runs, .compression, .canary, .compactedViews, .finalWatermarks]
+  package static let streams: LinkCapabilities = [
+    .runs, .compression, .canary, .compactedViews, .finalWatermarks, .epochStarts,
+  ]
 
   /// As in `MeridianPeer.capabilities`.
   public let rawValue: UInt64

@@ -4,6 +4,7 @@ enum Milestone: String, CaseIterable {
   case oldGrantRevoked = "grants from before sync revoked"
   case parkedBacklog = "backlogs in unloaded topics"
   case restartWithPages = "restarts with index pages"
+  case epochStart = "IDs translated by epoch starts"
 
   case unansweredRequest = "admin requests unanswered"
   case killedCommand = "operation killed"

@@ -18,6 +18,19 @@ struct TopicLogTests {
 
   private func texts(_ range: Range<Int>) -> [String] { range.map { "m\($0)" } }
 
+  @Test func anEndedLedgerGetsNoLaterEntry() async throws {
+    let log = try await TopicLog.fake(ledgers, metadata)
+    for round in 0..<4 {
+      try await log.on { log.endLedger() }
+      let positions = try await log.append(all: texts(round * 3..<round * 3 + 3)).map { try $0.get() }
+      #expect(positions.map(\.entryID) == [0, 1, 2])
+    }
+    try await log.on { log.endLedger() }
+    #expect(try await log.readAll() == texts(0..<12))
+    #expect(try await log.on { log.internalStats.ledgers.count } == 4)
+    try await log.close()
+  }
+
   @Test("appends and reads across roll-over, and again after a graceful close")
   func rollOver() async throws {
     let log = try await TopicLog.fake(ledgers, metadata) { $0.maxEntriesPerLedger = 10 }

@@ -41,8 +41,7 @@ final class MessageIDResolver: Sendable {
     }
     guard isForeign else { return ResolvedID(position: stored, isExact: true) }
     var place = await askReadPosition(stored, of: topic.name, in: issuer.map { [$0.region] } ?? regions)
-    // Without an answer, only the messages that were published in that region are known to precede the id.
-    if place == nil, let issuer { place = ReadPosition(unread: [.init(issuer, stored)], entry: .init(issuer, stored)) }
+    if place == nil, let issuer { place = try await topic.knownReadPosition(at: stored, of: issuer) }
     guard let place else { return nil }
     let found = try await topic.position(
       of: place, hasPulsarPeer: regions.contains { replication.messenger?.peer($0) == .pulsar })

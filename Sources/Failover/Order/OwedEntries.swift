@@ -67,6 +67,8 @@ package struct TurnRequest: Codable, Hashable, Sendable {
   package var owed: OwedEntries
   /// The regions that the sender replicates the topic to. The destination's own policies may not list them.
   package var regions: [String]
+  /// The origin's last start at or before the next entry, if the destination supports epoch starts.
+  package var start: EpochStart?
 
   package init(origin: OwedEntries.Origin, epoch: Int, storedAtMs: Int64, owed: OwedEntries, regions: [String] = []) {
     (self.origin, self.epoch, self.storedAtMs) = (origin, epoch, storedAtMs)
@@ -78,5 +80,6 @@ package struct TurnRequest: Codable, Hashable, Sendable {
     guard UInt32(exactly: epoch) != nil else {
       throw PolicyError(.badRequest, "Invalid turn request: the epoch \(epoch) is out of range")
     }
+    try start?.validate()
   }
 }

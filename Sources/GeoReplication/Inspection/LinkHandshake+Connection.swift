@@ -19,7 +19,7 @@ extension LinkHandshake {
   static func names(of capabilities: LinkCapabilities) -> [String] {
     let streams: [(LinkCapabilities, String)] = [
       (.runs, "runs"), (.compression, "compression"), (.canary, "canary"), (.compactedViews, "compactedViews"),
-      (.transactions, "transactions"), (.finalWatermarks, "finalWatermarks"),
+      (.transactions, "transactions"), (.finalWatermarks, "finalWatermarks"), (.epochStarts, "epochStarts"),
     ]
     return streams.filter { capabilities.contains($0.0) }.map(\.1)
       + LinkMessageKind.allCases.filter(capabilities.supports).map { "\($0)" }

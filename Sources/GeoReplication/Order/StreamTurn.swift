@@ -17,14 +17,19 @@ final class StreamTurn: @unchecked Sendable {
   /// What the destination last said that it waits for.
   private(set) var obstacle: String?
   private let entry: BrokerEntryMetadataView
+  private let start: EpochStart?
   private let topic: Topic
   private let link: Link
   private weak var stream: OutboundStream?
   private var since: NIODeadline = .now()
   private var timer: Scheduled<Void>?
 
-  init(of stream: OutboundStream, before entry: BrokerEntryMetadataView, in topic: Topic, over link: Link) {
+  init(
+    of stream: OutboundStream, before entry: BrokerEntryMetadataView, start: EpochStart?, in topic: Topic,
+    over link: Link
+  ) {
     (self.stream, self.entry, self.topic, self.link) = (stream, entry, topic, link)
+    self.start = start
     schedule(in: .zero)
   }
 
@@ -61,19 +66,20 @@ final class StreamTurn: @unchecked Sendable {
       case .success(let reply) where reply.hasObstacle:
         obstacle = "\(link.remote) is waiting for \(String(decoding: reply.obstacle.utf8.prefix(300), as: UTF8.self))"
         askLater()
-      case .success: stream.turnGranted(epoch: entry.publishEpoch)
+      case .success: stream.turnGranted(epoch: entry.publishEpoch, start: start)
       }
     }
   }
 
   private func send() throws -> EventLoopFuture<LinkOrderTurnReply> {
     guard let connection = stream?.connection, let peer = connection.peer else { throw CancellationError() }
-    let request: TurnRequest = TurnRequest(
+    var request: TurnRequest = TurnRequest(
       origin: .init(
         region: entry.origin?.region ?? link.region, incarnation: entry.origin?.incarnation ?? link.incarnation),
       epoch: entry.publishEpoch, storedAtMs: entry.origin?.storedAtMs ?? entry.brokerTimestampMs ?? 0,
       owed: try topic.order.owed(to: .init(region: link.remote, incarnation: peer.incarnation)),
       regions: topic.policies.plan.remoteClusters.sorted())
+    request.start = start
     let message: LinkOrderTurn = try .with {
       ($0.topic, $0.body) = (topic.name.description, Data(try PolicyJSON.encode(request)))
     }

@@ -1,6 +1,8 @@
 import Compaction
+import Access
 import Bytes
 import EventLoops
+import Failover
 import PulsarClient
 import PulsarWire
 import TopicLog
@@ -62,7 +64,9 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   private var audit: ReplicationAudit = ReplicationAudit()
   /// The last failover epoch whose entries the destination accepts now.
   private var admittedEpoch: Int = .max
-  /// Present while the next entry is of a later epoch.
+  /// Nil if the destination does not support epoch starts.
+  private var sentStarts: SentEpochStarts?
+  /// Present while the next entry is of a later epoch, or follows a new epoch start.
   private(set) var turn: StreamTurn?
   /// What the remote calls the versions of the topic's schemas.
   private var schemaVersions: [ByteBuffer: ByteBuffer] = [:]
@@ -130,10 +134,30 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     // A refill also orders the incarnations of a region within epoch 0.
     let isRefill: Bool = topic.refillOrder.map { $0.purpose == .refill && $0.region == link.remote } ?? false
     admittedEpoch = resume.map { Int($0.publishEpoch) } ?? (isRefill ? -1 : 0)
+    guard connection.linkCapabilities.contains(.epochStarts) else { return }
+    sentStarts = SentEpochStarts(
+      watermark: resume.map { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) } ?? .earliest)
   }
 
-  func turnGranted(epoch: Int) {
-    (admittedEpoch, turn) = (epoch, nil)
+  /// Asks for a turn if the entry needs one.
+  private func awaitsTurn(before entry: BrokerEntryMetadataView, at position: Position) -> Bool {
+    func findStart() -> EpochStart? {
+      let origin: OriginKey = OriginKey(
+        region: entry.origin?.region ?? link.region, incarnation: entry.origin?.incarnation ?? link.incarnation)
+      return topic.epochStarts.last(of: origin, atOrBefore: position)
+    }
+    let epoch: Int = entry.publishEpoch
+    guard epoch > admittedEpoch || sentStarts?.isDue(before: position, in: epoch, find: findStart) == true else {
+      return false
+    }
+    turn =
+      turn ?? StreamTurn(of: self, before: entry, start: sentStarts == nil ? nil : findStart(), in: topic, over: link)
+    return true
+  }
+
+  func turnGranted(epoch: Int, start: EpochStart?) {
+    (admittedEpoch, turn) = (max(admittedEpoch, epoch), nil)
+    if let start { sentStarts?.delivered(start) }
     resume()
   }
 
@@ -195,11 +219,15 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   // MARK: Writing
 
   /// Rewrites an entry for the remote; nil if it must wait for its turn or its schema. Throws if it cannot be sent.
-  func prepare(_ header: EntryHeader, _ metadata: MessageMetadataView, property: (String, String)? = nil) throws
+  /// - Parameter position: in the origin's log.
+  func prepare(
+    _ header: EntryHeader, _ metadata: MessageMetadataView, at position: Position, property: (String, String)? = nil
+  ) throws
     -> MetadataRewriter.Parts?
   {
-    if header.brokerEntryMetadata?.publishEpoch ?? 0 > admittedEpoch, let entry = header.brokerEntryMetadata {
-      turn = turn ?? StreamTurn(of: self, before: entry, in: topic, over: link)
+    if header.brokerEntryMetadata?.publishEpoch ?? 0 > min(0, admittedEpoch), let entry = header.brokerEntryMetadata,
+      awaitsTurn(before: entry, at: position)
+    {
       return nil
     }
     var schemaVersion: ByteBuffer?

@@ -349,7 +349,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     in transaction: TransactionID?, on stream: OutboundStream, now: NIODeadline
   ) throws -> Bool {
     let parts: MetadataRewriter.Parts?
-    do { parts = try stream.prepare(header, metadata) } catch {
+    do { parts = try stream.prepare(header, metadata, at: Watermark(stamp).position) } catch {
       throw LinkError("entry \(Watermark(stamp).position) cannot be sent: \(error)")
     }
     guard let parts else { return false }

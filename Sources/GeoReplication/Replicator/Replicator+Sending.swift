@@ -195,7 +195,7 @@ extension Replicator {
       stream.mode == .watermark ? nil : (SourcePositions.property, "\(position.ledgerID):\(position.entryID)")
     let parts: MetadataRewriter.Parts?
     do {
-      parts = try stream.prepare(header, metadata, property: property)
+      parts = try stream.prepare(header, metadata, at: position, property: property)
     } catch {
       return .blocked("entry \(position) cannot be sent: \(error)")
     }

@@ -37,9 +37,11 @@ final class LedgerRoller: @unchecked Sendable {
   private unowned let log: TopicLog
   private var pipeline: AppendPipeline
   private var pending: Deque<PendingAppend> = []
-  /// The appends that wait for the topic's record; nil unless it is being saved for them.
+  /// The appends that wait for the topic's record or for a new ledger; nil unless either is being written for them.
   private var held: [PendingAppend]?
   private var needsSave: Bool = false
+  /// Whether the next append must begin a ledger.
+  private var needsLedger: Bool = false
   private var writer: SegmentWriter?
   private var writerOpenedAt = NIODeadline.now()
   /// The ledger that is rolled over whatever its size and age.
@@ -111,6 +113,7 @@ final class LedgerRoller: @unchecked Sendable {
   /// Appends a run that is not empty. `completion` is called once, or part by part; each part lies in one ledger.
   func append(_ run: EntryRun, completion: @escaping TopicLog.RunCompletion) {
     log.eventLoop.assertInEventLoop()
+    if needsLedger { hold() }
     guard held == nil else {
       held?.append(PendingAppend(rest: run, completion: completion))
       return
@@ -124,12 +127,17 @@ final class LedgerRoller: @unchecked Sendable {
   /// Later appends are written only after the topic's record has been saved. If that fails, the log ends.
   func holdUntilRecordIsSaved() {
     needsSave = true
-    guard held == nil else { return }
-    held = []
-    log.spawn { await self.saveRecordAndRelease() }
+    hold()
   }
 
-  private func saveRecordAndRelease() async {
+  private func hold() {
+    guard held == nil else { return }
+    held = []
+    log.spawn { await self.prepareAndRelease() }
+  }
+
+  private func prepareAndRelease() async {
+    if needsLedger { await leaveLedger() }
     do {
       // A save that is under way may lack the latest reason to hold.
       while log.endReason == nil, exchange(&needsSave, with: false) { try await log.record.save() }
@@ -259,6 +267,24 @@ final class LedgerRoller: @unchecked Sendable {
 
   // MARK: Rolling over
 
+  /// An idle topic creates no ledger for this.
+  func endLedger() { needsLedger = writer != nil && !isWriterNew }
+
+  private func leaveLedger() async {
+    defer { needsLedger = false }
+    var mayLeave: Bool { needsLedger && pipeline.phase == .writing && pipeline.refusal == nil && !log.isClosing }
+    do {
+      // The record names at most two ledgers that are not closed.
+      while mayLeave, !retiring.isEmpty { try await pause(for: .milliseconds(5)) }
+      if mayLeave { try await prepareLedger() }
+      if mayLeave { perform(pipeline.rollOver()) }
+    } catch {
+      log.logger.warning(
+        "failed to begin a new ledger; continuing in the current one",
+        metadata: ["topic": "\(log.name)", "error": "\(error)"])
+    }
+  }
+
   func rollOver(ifAtLeast bytes: Int64) {
     guard let last = log.chain.segments.last, last.size >= bytes else { return }
     endsEarly = last.ledgerID
@@ -371,6 +397,7 @@ final class LedgerRoller: @unchecked Sendable {
     log.chain.append(.init(ledgerID: next.id, createdAtMs: WallClock.nowMs()))
     writer = next
     isWriterNew = true
+    needsLedger = false
     writerGeneration += 1
     writerOpenedAt = .now()
     writerCallback = makeCallback()

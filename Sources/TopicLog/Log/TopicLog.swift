@@ -161,6 +161,9 @@ public final class TopicLog: @unchecked Sendable {
   /// Closes the current ledger soon if it has this size, so that it can be trimmed. On the loop.
   package func rollOver(ifAtLeast bytes: Int64) { roller.rollOver(ifAtLeast: bytes) }
 
+  /// Makes the next append begin a new ledger. If none can be created, the current one continues. On the loop.
+  package func endLedger() { roller.endLedger() }
+
   // MARK: Positions
 
   /// The last entry that is durable; `Position.earliest` if nothing was ever written. It may have been trimmed since, and

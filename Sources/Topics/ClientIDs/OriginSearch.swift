@@ -8,6 +8,8 @@ struct OriginSearch {
     var mark: ReadPosition.Mark?
     /// Local and replicated messages up to this entry. They allow jumping over long runs of either kind.
     var counts: (local: Int64, replicated: Int64)?
+    /// No reader gets it, so it is no reason to start earlier.
+    var isHidden: Bool = false
   }
 
   /// Returns at least one entry, and at most `limit`.
@@ -48,12 +50,21 @@ struct OriginSearch {
         guard unread.position <= last.position else { continue }
         start = try await endOfEntries(before: unread, below: first)
       }
-      first = try await next(of: last.origin, in: start..<first).index
+      first = try await next(of: last.origin, in: start..<first) { !$0.isHidden || $0.mark == place.entry }.index
     }
     if hasPulsarEntries { first = try await next(of: nil, in: 0..<first).index }
     guard first < count, let entry = place.entry else { return (first, false) }
     let isExact: Bool = try await read(first, 1).first?.mark == entry
     return (first, isExact)
+  }
+
+  /// Whether the log has an entry of the mark's origin and ledger that is not after the mark.
+  mutating func hasEntry(inLedgerUpTo mark: ReadPosition.Mark) async throws -> Bool {
+    var bound: ReadPosition.Mark = mark
+    bound.position.entryID = 0
+    let start: Int64 = try await endOfEntries(before: bound, below: count)
+    guard let found = try await next(of: mark.origin, in: start..<count).mark?.position else { return false }
+    return found.ledgerID == mark.position.ledgerID && found.entryID <= max(0, mark.position.entryID)
   }
 
   /// The number after the origin's last entry that precedes `mark`, or a lower one.
@@ -68,7 +79,9 @@ struct OriginSearch {
   }
 
   /// The first entry of an origin. Without one, the end of the range, or the entry at which the budget ran out.
-  private mutating func next(of origin: OriginKey?, in range: Range<Int64>) async throws -> (
+  private mutating func next(
+    of origin: OriginKey?, in range: Range<Int64>, where matches: (Entry) -> Bool = { _ in true }
+  ) async throws -> (
     index: Int64, mark: ReadPosition.Mark?
   ) {
     let isLocal = origin == local
@@ -76,7 +89,7 @@ struct OriginSearch {
     while index < range.upperBound, budget > 0 {
       budget -= 1
       let batch = try await read(index, Int(min(Self.batchSize, range.upperBound - index)))
-      if let offset = batch.firstIndex(where: { $0.mark?.origin == origin }) {
+      if let offset = batch.firstIndex(where: { $0.mark?.origin == origin && matches($0) }) {
         return (index + Int64(offset), batch[offset].mark)
       }
       index += Int64(batch.count)

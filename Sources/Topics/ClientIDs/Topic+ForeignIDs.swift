@@ -2,6 +2,7 @@ import Compaction
 import Access
 import Bytes
 import Catalog
+import Failover
 import MetadataStore
 import PulsarWire
 import Subscriptions
@@ -35,6 +36,28 @@ extension Topic {
     let index = entries.index(atOrAfter: Position(ledgerID: position.ledgerID, entryID: max(0, position.entryID)))
     return try await search.describe(
       position, at: index, isEntry: index < entries.count && entries.position(at: index) == position)
+  }
+
+  /// What is known about a position in the issuer's log without asking it: its own earlier entries precede the position,
+  /// and so does everything before its last epoch start.
+  package func knownReadPosition(at position: Position, of issuer: OriginKey) async throws -> ReadPosition {
+    let mark: ReadPosition.Mark = ReadPosition.Mark(issuer, position)
+    var place: ReadPosition = ReadPosition(unread: [mark], entry: mark)
+    guard let start = await perform({ $0.epochStarts.last(of: issuer, atOrBefore: position) }),
+      try await isInSameLog(mark, as: start)
+    else { return place }
+    place.unread += start.watermarks.map { ReadPosition.Mark(OriginKey($0.origin), $0.last.successor) }
+    return place
+  }
+
+  /// A region that replaces or restores its copy stores the history again, at later positions. It sends a new start before
+  /// its next entry, so an entry from the same ledger shows that the start still applies.
+  private func isInSameLog(_ mark: ReadPosition.Mark, as start: EpochStart) async throws -> Bool {
+    if start.adjoins(mark.position) { return true }
+    var search: OriginSearch = try await originSearch().0
+    let last: Position? = search.watermarks.first { $0.origin == mark.origin }?.position
+    if let last, last.ledgerID == mark.position.ledgerID, last <= mark.position { return true }
+    return try await search.hasEntry(inLedgerUpTo: mark)
   }
 
   /// Where a reader continues that has reached `place` in another region.
@@ -87,15 +110,18 @@ extension Topic {
       guard batch.first?.position == position else {
         throw BrokerError.notReady("Topic \(self.name) was trimmed while a message id was translated: try again")
       }
-      return try batch.prefix(limit).map { try OriginSearch.Entry($0, local: local) }
+      return try await self.onLoop { topic in
+        try batch.prefix(limit).map { try OriginSearch.Entry($0, in: topic.log, local: local) }
+      }
     }
     return (search, entries)
   }
 }
 
 extension OriginSearch.Entry {
-  fileprivate init(_ entry: LogEntry, local: OriginKey) throws {
+  fileprivate init(_ entry: LogEntry, in log: TopicLog, local: OriginKey) throws {
     self.init()
+    isHidden = log.isHidden(entry)
     let header = try EntryHeader.parse(entry.payload)
     let broker = header.brokerEntryMetadata
     if let index = broker?.index, let own = broker?.localMessages { counts = (own, index &+ 1 &- own) }

@@ -22,6 +22,8 @@ final class TopicFence: @unchecked Sendable {
     guard next >= home else { return }
     if (next.epoch, next.sinceMs) != (home.epoch, home.sinceMs) {
       hasEntered = EpochEntry.isSaved(for: next, in: topic.progressCursor.properties)
+      // No ledger of the active region then spans two epochs.
+      if next.region == topic.localCluster { topic.log.endLedger() }
       // Late messages that are still in the network would arrive before their origin can withdraw them.
       if let lost = next.previous, next.isLosslessElection(from: lost) { topic.inbound.closeStreams(from: lost) }
     }

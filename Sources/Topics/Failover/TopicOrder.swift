@@ -107,5 +107,5 @@ extension OwedEntries.Origin {
 }
 
 extension OriginKey {
-  fileprivate init(_ origin: OwedEntries.Origin) { self.init(region: origin.region, incarnation: origin.incarnation) }
+  init(_ origin: OwedEntries.Origin) { self.init(region: origin.region, incarnation: origin.incarnation) }
 }

@@ -74,6 +74,9 @@ public final class Topic: @unchecked Sendable {
   var producers: ProducerRegistry { ProducerRegistry(self) }
   var inbound: InboundStreams { InboundStreams(self) }
   package var order: TopicOrder { TopicOrder(self) }
+  package var epochStarts: EpochStartStore {
+    EpochStartStore(progressCursor, local: OriginKey(region: localCluster, incarnation: incarnation), on: eventLoop)
+  }
   package var subscriptions: SubscriptionRegistry { SubscriptionRegistry(self) }
   var subscriptionSync: SubscriptionSync { SubscriptionSync(self) }
   var compactor: TopicCompactor { TopicCompactor(self) }

@@ -1,3 +1,4 @@
+import Access
 import Bytes
 import Schemas
 import Catalog
@@ -247,6 +248,9 @@ package struct TopicLoader: Sendable {
       let properties = await log.eventLoop.perform { cursor.properties }
       progress.judge.mirror.source = EpochEntry.mirroredRegion(policies, local: configuration.clusterName, properties)
     }
+    let starts: EpochStartStore = EpochStartStore(
+      cursor, local: OriginKey(region: configuration.clusterName, incarnation: configuration.incarnation),
+      on: log.eventLoop)
     while true {
       let from = position
       let batch = try await log.eventLoop.flatSubmit {
@@ -257,9 +261,17 @@ package struct TopicLoader: Sendable {
         }
         return promise.futureResult
       }.get()
-      guard let last = batch.last else { break }
-      for entry in batch { progress.replay(entry, deduplicates: policies.isDeduplicationEnabled) }
-      position = last.position
+      guard !batch.isEmpty else { break }
+      for entry in batch {
+        let earlier: UInt32 = progress.publishedEpoch
+        progress.replay(entry, deduplicates: policies.isDeduplicationEnabled)
+        if progress.publishedEpoch > earlier {
+          await log.eventLoop.perform { [progress, position, first = entry.position] in
+            starts.notePublished(at: first, after: position, in: progress.publishedEpoch, progress.judge.origins)
+          }
+        }
+        position = entry.position
+      }
     }
     return (progress, position)
   }

@@ -29,6 +29,8 @@ struct TopicProgress: Sendable {
   var judge: PublishJudge
   /// The highest failover epoch in the log. It is saved in the cursor's properties, not in the snapshot.
   var logEpoch: Int64 = 0
+  /// The highest failover epoch of the local entries that were replayed.
+  private(set) var publishedEpoch: UInt32 = 0
 
   /// Nil unless the log has had transactions.
   var transactions: TransactionBuffer?
@@ -126,6 +128,7 @@ extension TopicProgress {
         }
         return
       }
+      publishedEpoch = max(publishedEpoch, broker.localEpoch)
     }
     guard deduplicates, let metadata = try? MessageMetadataView(header.metadata) else { return }
     let name: String = metadata.producerName

@@ -15,6 +15,8 @@ struct TopicWriter: Sendable {
     fileprivate var progress: ProgressTracker
     fileprivate var traffic: TopicTraffic = TopicTraffic()
     fileprivate var lowerings: (made: UInt32, saved: UInt32) = (0, 0)
+    /// The failover epoch of the last local entry that was stored since the topic was loaded.
+    fileprivate var publishedEpoch: UInt32 = 0
 
     init(_ progress: ProgressTracker) { self.progress = progress }
   }
@@ -127,7 +129,9 @@ struct TopicWriter: Sendable {
         producer.answer(pending.receiptOfDuplicate, bytes: pending.bytes)
       }
     }
-    append(entries, accepted, marks, transactional, of: producer, in: run, nowMs: nowMs, ticket: ticket)
+    append(
+      entries, accepted, marks, transactional, of: producer, in: run, localEpoch: isOfClient ? header.localEpoch : 0,
+      nowMs: nowMs, ticket: ticket)
   }
 
   @inline(__always)
@@ -208,7 +212,7 @@ struct TopicWriter: Sendable {
       case .repeated: preconditionFailure("only entries of Pulsar clusters get this verdict")
       }
     }
-    append(entries, accepted, [mark], transactional, of: producer, in: run, nowMs: nowMs, ticket: ticket)
+    append(entries, accepted, [mark], transactional, of: producer, in: run, localEpoch: 0, nowMs: nowMs, ticket: ticket)
   }
 
   private func add(
@@ -271,6 +275,7 @@ struct TopicWriter: Sendable {
         return nil
       }
       let last: Position = Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(count - 1))
+      notePublished(at: first, in: UInt32(clamping: localEpoch))
       topic.writerState.progress.confirm(through: last, counters: counters)
       topic.snapshots.confirmed(entries: count)
       topic.maintenance.wake()
@@ -320,7 +325,8 @@ struct TopicWriter: Sendable {
   /// - Parameter marks: one for each entry, or none at all. The entries of a stream share one, which names their origin.
   private func append(
     _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark],
-    _ transactional: TransactionalSends.Entries, of producer: TopicProducer, in run: PublishRun, nowMs: Int64,
+    _ transactional: TransactionalSends.Entries, of producer: TopicProducer, in run: PublishRun, localEpoch: UInt32,
+    nowMs: Int64,
     ticket: StorageQueue.Ticket?
   ) {
     guard !accepted.isEmpty else {
@@ -342,6 +348,7 @@ struct TopicWriter: Sendable {
         topic.log.activity.stored(indices, after: now - start, now: now) { accepted[$0].bytes }
         topic.services.recordLatency(now - start, entries: indices.count)
 
+        notePublished(at: position, in: localEpoch)
         var rest = accepted[indices]
         // The entries are readable from now on, so the buffer comes before everything that could start a read.
         let hasTransactions: Bool = topic.transactionDesk != nil
@@ -368,6 +375,14 @@ struct TopicWriter: Sendable {
         for pending in accepted[indices] { failed(producer, pending, error) }
       }
     }
+  }
+
+  /// Local entries are stored, and ``position`` has not moved yet.
+  @inline(__always)
+  private func notePublished(at first: Position, in epoch: UInt32) {
+    guard epoch > topic.writerState.publishedEpoch, first > position else { return }
+    topic.writerState.publishedEpoch = epoch
+    topic.epochStarts.notePublished(at: first, after: position, in: epoch, origins)
   }
 
   /// Counts what was stored: an attempt that failed comes again.

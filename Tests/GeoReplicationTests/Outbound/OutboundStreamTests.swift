@@ -96,7 +96,7 @@ import TopicLog
         stream.opened(at: entry.position)
         let header = try EntryHeader.parse(entry.payload)
         let metadata = try MessageMetadataView(header.metadata)
-        let parts = try #require(try stream.prepare(header, metadata))
+        let parts = try #require(try stream.prepare(header, metadata, at: entry.position))
         for isPermitted in [true, false] {
           let sent = OutboundEntry(position: entry.position, messages: 1, bytes: 1, isPermitted: isPermitted)
           #expect(!stream.write(parts, metadata, stamped: nil, as: sent))

@@ -64,8 +64,13 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
   func finish() throws {
     try stage.run(atMost: .seconds(60)) { missing }
     try readBack()
-    if stage.dice.percent(25) { return try loseActiveRegion() }
-    guard mesh.shape.hasAdmin, stage.dice.percent(60) else { return }
+    let losesRegion: Bool = stage.dice.percent(25)
+    if losesRegion { try loseActiveRegion() }
+    for issuer in mesh.regions {
+      try TranslationCheck(mesh: mesh, issuer: issuer, survivor: stage.dice.pick(mesh.regions.filter { $0 !== issuer }))
+        .run()
+    }
+    guard !losesRegion, mesh.shape.hasAdmin, stage.dice.percent(60) else { return }
     let target: RegionLife = stage.dice.pick(mesh.regions.filter { $0 !== active })
     try FailoverSafetyDrill(mesh: mesh, active: active, target: target).run()
   }
