@@ -22,9 +22,11 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let finalWatermarks: LinkCapabilities = LinkCapabilities(rawValue: 1 << 58)
   /// A request for a stream's turn may carry an epoch start.
   package static let epochStarts: LinkCapabilities = LinkCapabilities(rawValue: 1 << 57)
+  /// The brokers send Go and Rust clients to their region's proxies, whichever hosts the client's URL lists.
+  package static let routedLookups: LinkCapabilities = LinkCapabilities(rawValue: 1 << 55)
   /// The extensions of streams that every broker of this release accepts.
   package static let streams: LinkCapabilities = [
-    .runs, .compression, .canary, .compactedViews, .finalWatermarks, .epochStarts,
+    .runs, .compression, .canary, .compactedViews, .finalWatermarks, .routedLookups, .epochStarts,
   ]
 
   /// As in `MeridianPeer.capabilities`.

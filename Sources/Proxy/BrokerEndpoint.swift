@@ -8,6 +8,15 @@ struct BrokerEndpoint: Sendable {
   let host: String
   let port: Int
 
+  /// Nil if the broker has no such port.
+  init?(_ broker: BrokerSession, _ field: KeyPath<BrokerAddress, String>) {
+    let url: String = broker.listeners.standard[keyPath: field]
+    guard let own = try? ServiceURLText.read(url, schemes: ListenerAddress.allSchemes).endpoints.first else {
+      return nil
+    }
+    (session, host, port) = (broker.id, own.host, own.port)
+  }
+
   /// - Parameters:
   ///   - wanted: `host:port` or the URL of any listener of a broker; nil: any broker will do.
   ///   - field: which of its ports.
@@ -20,12 +29,10 @@ struct BrokerEndpoint: Sendable {
       let urls = ([broker.listeners.standard] + broker.listeners.named.values).flatMap {
         [$0.serviceURL, $0.serviceURLTLS, $0.webServiceURL, $0.webServiceURLTLS]
       }
-      guard address.map({ address in urls.contains { HostPort(url: $0) == address } }) ?? !broker.isLeaving,
-        let own = try? ServiceURLText.read(
-          broker.listeners.standard[keyPath: field], schemes: ListenerAddress.allSchemes
-        ).endpoints.first
-      else { return nil }
-      return BrokerEndpoint(session: broker.id, host: own.host, port: own.port)
+      guard address.map({ address in urls.contains { HostPort(url: $0) == address } }) ?? !broker.isLeaving else {
+        return nil
+      }
+      return BrokerEndpoint(broker, field)
     }
   }
 }

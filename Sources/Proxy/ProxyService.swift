@@ -1,4 +1,5 @@
 import Bytes
+import Catalog
 import EventLoops
 import Ownership
 import Telemetry
@@ -46,8 +47,21 @@ package final class ProxyService: Sendable {
     var connections = Connection.Options()
     (connections.arrivals, connections.startsTLS) = (options.arrivals, later != nil)
     return try await Listener.bind(host: host, port: port, group: group, tls: first, options: connections) {
-      ProxySession(self, $0, tlsAfterHeader: later)
+      ProxySession(self, $0, isTLS: tls != nil, tlsAfterHeader: later)
     }
+  }
+
+  var brokerPort: KeyPath<BrokerAddress, String> { brokerTLS == nil ? \.serviceURL : \.serviceURLTLS }
+
+  func connect(to broker: BrokerEndpoint, on loop: any EventLoop, for owner: any ConnectionOwner & Sendable)
+    -> EventLoopFuture<Connection>
+  {
+    // A frozen broker accepts the connection and never answers the handshake.
+    var options = Connection.Options()
+    options.handshakeTimeout = .seconds(5)
+    return Connection.connect(
+      host: broker.host, port: broker.port, on: loop, timeout: .seconds(5), tls: brokerTLS, options: options
+    ) { _ in owner }
   }
 
   /// Counts a client in unless it is one too many.

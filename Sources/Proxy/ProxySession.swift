@@ -7,7 +7,8 @@ import Transport
 /// One client of the proxy and its connection to a broker. Confined to the client's loop.
 ///
 /// Only CONNECT is read. It names the broker, or none if the connection is for lookups. Everything behind it passes as bytes: the
-/// broker sees that a proxy has connected, and tells the client to stay with it.
+/// broker sees that a proxy has connected, and tells the client to stay with it. A ``RoutedSession`` takes over for the libraries
+/// that cannot do that.
 final class ProxySession: ConnectionOwner, @unchecked Sendable {
   private enum Phase { case header, greeting, connecting, passing, closed }
 
@@ -15,18 +16,20 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
 
   private let service: ProxyService
   private let client: Connection
+  private let isTLS: Bool
   private let tlsAfterHeader: TLSContext?
   private var phase: Phase
   private var address: SocketAddress?
   private var isCounted = false
   private var broker: Connection?
+  private var router: RoutedSession?
   /// What the client has sent before there is a broker for it.
   private var unread = ByteBuffer()
   private var tally = FrameTally()
   private var timer: Scheduled<Void>?
 
-  init(_ service: ProxyService, _ client: Connection, tlsAfterHeader: TLSContext?) {
-    (self.service, self.client, self.tlsAfterHeader) = (service, client, tlsAfterHeader)
+  init(_ service: ProxyService, _ client: Connection, isTLS: Bool, tlsAfterHeader: TLSContext?) {
+    (self.service, self.client, self.isTLS, self.tlsAfterHeader) = (service, client, isTLS, tlsAfterHeader)
     phase = service.options.expectsHeader ? .header : .greeting
     address = client.remoteAddress
   }
@@ -36,6 +39,7 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
   func received(_ bytes: ByteBuffer, on connection: Connection) {
     if phase == .passing, let other = other(connection) {
       if connection === client { service.count(bytes, &tally) }
+      if let router { return router.received(bytes, on: connection) }
       other.writeAndFlush(bytes)
       if !other.isWritable { connection.pauseReading() }
     } else if phase != .closed, connection === client {
@@ -46,6 +50,7 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
   }
 
   func writabilityChanged(_ connection: Connection) {
+    if let router { return router.writabilityChanged(connection) }
     if phase == .passing, connection.isWritable { other(connection)?.resumeReading() }
   }
 
@@ -54,6 +59,7 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
     guard connection === client || connection === broker else { return }
     if connection === client, isCounted { service.left(address?.ipAddress ?? "") }
     phase = .closed
+    if let router { return router.closed(connection, reason: reason) }
     timer.take()?.cancel()
     guard let other = other(connection), other.isActive else { return }
     // Last receipts and acknowledgements are still on their way.
@@ -93,18 +99,16 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
       isCounted = service.admit(address?.ipAddress ?? "")
       guard isCounted else { return refuse(.notAllowedError, "The proxy has reached its connection limit") }
       let wanted = command.connect.hasProxyToBrokerURL ? command.connect.proxyToBrokerURL : nil
-      var greeting = ByteBuffer()
       command.connect.passThroughProxy(for: client.peer?.commonName, at: address?.ipAddress)
+      command.connect.offerRouting(isTLS: isTLS)
       if let chain = client.peer?.guestChain {
         (command.connect.originalAuthMethod, command.connect.originalAuthData) = (TLSPeer.guestChainLabel, chain)
       }
-      try PulsarFrameEncoder.encode(command, into: &greeting)
       phase = .connecting
       client.pauseReading()
-      let brokers = BrokerEndpoint.find(
-        wanted, service.brokerTLS == nil ? \.serviceURL : \.serviceURLTLS, in: service.watch.map.brokers)
+      let brokers = BrokerEndpoint.find(wanted, service.brokerPort, in: service.watch.map.brokers)
       connect(
-        to: brokers[...], greeting,
+        to: brokers[...], command.connect, isRouted: wanted == nil && command.connect.hasMeridianRoutingScheme,
         failure: wanted == nil
           ? "No broker is available in this region"
           : "The requested broker is not in this region; look up the topic again")
@@ -113,27 +117,28 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
     }
   }
 
-  private func connect(to brokers: ArraySlice<BrokerEndpoint>, _ greeting: ByteBuffer, failure: String) {
+  private func connect(
+    to brokers: ArraySlice<BrokerEndpoint>, _ greeting: ProtoCommandConnect, isRouted: Bool, failure: String
+  ) {
     guard phase == .connecting else { return }
     guard let target = brokers.first else { return refuse(.serviceNotReady, failure) }
-    // A frozen broker accepts the connection and never answers the handshake.
-    var options = Connection.Options()
-    options.handshakeTimeout = Self.patience
-    Connection.connect(
-      host: target.host, port: target.port, on: client.eventLoop, timeout: Self.patience, tls: service.brokerTLS,
-      options: options
-    ) { _ in self }
-    .whenComplete { [self] result in
+    service.connect(to: target, on: client.eventLoop, for: self).whenComplete { [self] result in
       switch result {
       case .failure(let error):
         connect(
-          to: brokers.dropFirst(), greeting, failure: "The proxy cannot reach the broker: \(ErrorText.describe(error))")
+          to: brokers.dropFirst(), greeting, isRouted: isRouted,
+          failure: "The proxy cannot reach the broker: \(ErrorText.describe(error))")
       case .success(let connection):
         guard phase == .connecting else { return connection.close() }
         (phase, broker) = (.passing, connection)
         client.letIn()
         service.count(unread, &tally)
-        connection.write(greeting)
+        if isRouted {
+          router = RoutedSession(service, client, greeting: greeting, to: target, over: connection)
+          router?.received(exchange(&unread, with: ByteBuffer()), on: client)
+          return
+        }
+        connection.write(ProtoBaseCommand(greeting).frame)
         connection.writeAndFlush(exchange(&unread, with: ByteBuffer()))
         client.resumeReading()
         follow(target)
@@ -151,11 +156,7 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
     service.rejected()
     service.logger.info("refused client", metadata: ["client": address?.description ?? "?", "reason": reason])
     phase = .closed
-    var (error, bytes) = (ProtoCommandError(), ByteBuffer())
-    (error.requestID, error.error, error.message) = (.max, code, reason)
-    // It is closed with or without a last word.
-    try? PulsarFrameEncoder.encode(ProtoBaseCommand(error), into: &bytes)
-    client.writeAndFlush(bytes)
+    client.writeAndFlush(ProtoBaseCommand.error(.max, code, reason).frame)
     client.close()
   }
 }
@@ -171,5 +172,17 @@ extension ProtoCommandConnect {
     clearOriginalPrincipal()
     // A token or a password goes to the broker as it is, and speaks for itself.
     if let principal, authData.isEmpty { originalPrincipal = principal }
+  }
+
+  mutating func offerRouting(isTLS: Bool) {
+    clearMeridianRoutingScheme()
+    if ClientLibrary(version: clientVersion).needsRoutingProxy {
+      meridianRoutingScheme = isTLS ? "pulsar+ssl" : "pulsar"
+    }
+  }
+
+  /// Keeps a new token for the brokers that are connected to later. The way in which the client authenticates cannot change.
+  mutating func refresh(with answer: ProtoCommandAuthResponse) {
+    if !authData.isEmpty, !answer.response.authData.isEmpty { authData = answer.response.authData }
   }
 }

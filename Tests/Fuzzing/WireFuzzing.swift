@@ -12,6 +12,7 @@ import Protobuf
 enum WireFuzzing {
   static func frames(_ bytes: [UInt8]) throws {
     _ = ProxyHeader(ByteBuffer(bytes: bytes))
+    _ = try? FrameHead(of: ByteBuffer(bytes: bytes))
     var (decoder, tally) = (PulsarFrameDecoder(maxMessageSize: 4096), FrameTally())
     for piece in bytes.pieces { tally.read(piece) { _ in } }
     for piece in bytes.pieces {

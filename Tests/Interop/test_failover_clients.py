@@ -206,7 +206,8 @@ def test_lookups_are_redirected_and_admin_calls_accept_client_ids(sites):
     answer = requests.get(us.admin_url + lookup, headers=bearer(us.token("app")), allow_redirects=False, timeout=30)
     assert answer.json()["brokerUrl"] == eu.url
     for role, version, is_redirected, reply in [
-        ("app", "Pulsar Go v0.14.0", True, TOPIC_MIGRATED),
+        ("app", "Pulsar Go v0.20.0", True, TOPIC_MIGRATED),
+        ("app", "Pulsar Go v0.14.0", True, wire.ERROR),
         ("app", "Pulsar-CPP-v4.2.0", True, wire.ERROR),
         ("nobody", "Pulsar Go v0.14.0", False, wire.ERROR),
     ]:

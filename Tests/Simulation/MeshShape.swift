@@ -64,6 +64,9 @@ struct MeshShape {
   /// The regions, and the witness if there is one.
   var voters: [String] { regions + (story?.election?.hasWitness == true ? [Self.witness] : []) }
 
+  /// Whether applications connect through a proxy in each region, one of them as the Go client does.
+  var hasProxies: Bool { story != nil && story?.election == nil && brokers > 1 && roundTrip == .milliseconds(10) }
+
   /// The topics that faults aim at.
   var targets: [Kind] { scenario == .failover || story != nil ? [.moving] : topics }
 
@@ -144,6 +147,15 @@ struct MeshShape {
   }
 
   func linkURL(of region: String) -> String { "pulsar+ssl://\(hosts(of: region, port: 6651))" }
+
+  /// Where applications connect.
+  func publicHosts(of region: String) -> [String] {
+    hasProxies ? [ProxyHost.name(in: region)] : (1...brokers).map { "\(region)-broker-\($0)" }
+  }
+
+  func publicURL(of region: String) -> String {
+    "pulsar://" + publicHosts(of: region).map { "\($0):6650" }.joined(separator: ",")
+  }
 
   func adminURL(of region: String) -> String { "http://\(hosts(of: region, port: AdminHost.port))" }
 

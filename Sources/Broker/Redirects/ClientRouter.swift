@@ -131,6 +131,13 @@ public final class ClientRouter: Sendable {
       && clientAccess(to: namespace, for: .producer) == .serve
   }
 
+  /// False if the region's brokers are known to run a release that makes no use of routing proxies.
+  func routesLookups(_ region: String, in namespace: NamespaceName) -> Bool {
+    guard case .meridian(let capabilities)? = replication.messenger.map({ replication.peer(region, in: namespace, $0) })
+    else { return true }
+    return capabilities.contains(.routedLookups)
+  }
+
   /// The failover record that the voters know. A witness has no other.
   package func electedHome(of namespace: NamespaceName) -> NamespaceHome? {
     context.votes.vote(of: namespace).flatMap { $0.mandate.isDisabled ? nil : $0.mandate.home }

@@ -58,6 +58,13 @@ package struct PublicAddress: Sendable {
     return found
   }
 
+  /// Whether it has a URL of this scheme that lists none of the brokers themselves.
+  func isOfProxies(scheme: String, before brokers: [BrokerListeners]) -> Bool {
+    let own: [HostPort] = Self.endpoints(in: [scheme == "pulsar+ssl" ? address.serviceURLTLS : address.serviceURL])
+    let direct: [BrokerAddress] = brokers.flatMap { [$0.standard] + $0.named.values }
+    return !own.isEmpty && !Self.endpoints(in: direct.flatMap(\.urls)).contains(where: own.contains)
+  }
+
   private func isPublic(_ urls: [String]) -> Bool {
     Self.endpoints(in: urls).contains { hosts.contains($0.host) }
   }

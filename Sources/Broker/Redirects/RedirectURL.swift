@@ -21,6 +21,11 @@ enum RedirectURL {
     return text(read.scheme, all.contains { $0.host.contains(":") } ? [all[0]] : all)
   }
 
+  /// Whether ``joining(_:_:)`` adds a host of `fallback`.
+  static func canJoin(_ url: String, _ fallback: String) -> Bool {
+    joining(url, fallback).count > joining(url, nil).count
+  }
+
   private static func text(_ scheme: String, _ endpoints: [ServiceURLText.Endpoint]) -> String {
     "\(scheme)://" + endpoints.map { "\(HostText(host: $0.host, port: $0.port))" }.joined(separator: ",")
   }

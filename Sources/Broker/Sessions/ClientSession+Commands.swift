@@ -174,6 +174,7 @@ extension ClientSession {
     client = ConnectedClient(
       version: version, protocolVersion: command.protocolVersion, features: command.featureFlags,
       isProxied: command.hasProxyVersion)
+    if command.hasMeridianRoutingScheme { client?.routingScheme = command.meridianRoutingScheme }
     if command.hasProxyVersion { broker.sessions.hasSeenProxy.store(true, ordering: .relaxed) }
     // Some clients of earlier protocol versions set the flag but cannot parse the metadata.
     client?.getsBrokerEntryMetadata =

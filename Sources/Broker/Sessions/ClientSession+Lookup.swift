@@ -92,15 +92,14 @@ extension ClientSession {
     response.requestID = command.requestID
     switch result {
     case .success(let (owner, isNewElsewhere)):
-      let address: BrokerAddress = publicAddress(for: command.topic) ?? owner
+      let routed: BrokerAddress? = routedAddress(for: command.topic)
+      let address: BrokerAddress = routed ?? publicAddress(for: command.topic) ?? owner
       // As in Pulsar, a broker that has just been chosen confirms it itself.
       let redirects = isNewElsewhere && !command.authoritative && client?.isProxied == false
       response.response = redirects ? .redirect : .connect
       response.authoritative = true
-
-      response.brokerServiceURL = address.serviceURL
-      response.brokerServiceURLTls = address.serviceURLTLS
-      guard keepsItsAddress(for: command.topic) else { break }
+      response.setURLs(address)
+      guard routed == nil, keepsItsAddress(for: command.topic) else { break }
       response.proxyThroughServiceURL = true
       // The URL then only identifies the broker, whether or not the client speaks TLS.
       if address.serviceURL.isEmpty { response.brokerServiceURL = address.serviceURLTLS }
@@ -108,6 +107,15 @@ extension ClientSession {
     case .failure(let error): return fail(command, with: error)
     }
     send(ProtoBaseCommand(response))
+  }
+
+  /// Coordinators belong to no namespace, so they count as failing over if any namespace does.
+  private func routedAddress(for topic: String) -> BrokerAddress? {
+    guard client?.routingScheme != nil, let topic = try? TopicName(topic) else { return nil }
+    let namespaces: [NamespaceName] =
+      topic.isCoordinatorAssignment ? broker.policies.replicatedNamespaces() : [topic.namespace]
+    let moving: [NamespaceName] = namespaces.filter { broker.resolver.home(of: $0).region != nil }
+    return PublicAddress(moving.lazy.compactMap(routedAddress(in:)).first)?.oneHost
   }
 
   /// Whether the client should keep using the address that it connected to, which may be a mapped port of a standalone broker.
@@ -209,5 +217,13 @@ extension ClientSession {
   func nextAddress(of topic: TopicName) -> BrokerAddress? {
     guard client?.isProxied == false, let next = broker.ownership?.successor(of: topic)?.listeners else { return nil }
     return next.named.isEmpty ? next.standard : listener.flatMap { next.named[$0] }
+  }
+}
+
+extension ProtoCommandLookupTopicResponse {
+  /// Omits an absent URL, because Rust parses both, and fails the lookup at an empty one.
+  mutating func setURLs(_ address: BrokerAddress) {
+    if !address.serviceURL.isEmpty { brokerServiceURL = address.serviceURL }
+    if !address.serviceURLTLS.isEmpty { brokerServiceURLTls = address.serviceURLTLS }
   }
 }

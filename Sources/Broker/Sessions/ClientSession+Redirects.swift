@@ -49,6 +49,18 @@ extension ClientSession {
     return brokers.contains { $0.urls.prefix(2) == address.urls.prefix(2) } ? nil : address
   }
 
+  /// The address of this region's proxies, at which the client reaches every owner without naming it. Nil if its proxy does not
+  /// route, or if no such address is known.
+  func routedAddress(in namespace: NamespaceName) -> BrokerAddress? {
+    guard let scheme = client?.routingScheme else { return nil }
+    let home: NamespaceHome = broker.resolver.home(of: namespace)
+    let recorded: BrokerAddress? = home.region == broker.policies.localCluster ? home.address : nil
+    let brokers: [BrokerListeners] = [broker.ports.listeners] + (broker.ownership?.others ?? []).map(\.listeners)
+    return [broker.initialConfiguration.publicAddress, recorded, regionAddress].compactMap { $0 }.first {
+      PublicAddress($0)?.isOfProxies(scheme: scheme, before: brokers) == true
+    }
+  }
+
   /// Whether the address has a URL of the client's scheme. Behind a proxy or a listener, the scheme is not known.
   private func canUse(_ address: BrokerAddress) -> Bool {
     client?.isProxied == true || listener != nil || !(isTLS ? address.serviceURLTLS : address.serviceURL).isEmpty
@@ -64,10 +76,8 @@ extension ClientSession {
     response.requestID = command.requestID
     do {
       try require(Permission(.lookUp, topic))
-      var chance = Chance()
       (response.response, response.authoritative) = (.redirect, false)
-      response.brokerServiceURL = RedirectURL.oneHost(of: address.serviceURL, choice: chance.next())
-      response.brokerServiceURLTls = RedirectURL.oneHost(of: address.serviceURLTLS, choice: chance.next())
+      response.setURLs(PublicAddress(address)?.oneHost ?? address)
     } catch {
       let error = BrokerError.wrap(error)
       (response.response, response.error, response.message) = (.failed, error.serverError, error.message)
@@ -77,13 +87,27 @@ extension ClientSession {
 
   /// Sends TOPIC_MIGRATED if the namespace is active in another region. A close or an error must follow.
   func announceMigration(of kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName) {
-    guard case .redirect(_, let address) = broker.router.clientAccess(to: namespace, for: kind) else { return }
+    guard case .redirect(let region, let address) = broker.router.clientAccess(to: namespace, for: kind) else { return }
+    if library.needsRoutingProxy {
+      // With several hosts in its URL, it would ask a proxy that does not route for another region's broker.
+      guard client?.isProxied == false || client?.routingScheme != nil,
+        broker.router.routesLookups(region, in: namespace)
+      else { return sendMigration(of: kind, id, to: address) }
+      // Without the command it keeps its own URL, and its next lookup is redirected.
+      guard let own = regionAddress, RedirectURL.canJoin(address[keyPath: usedURL], own[keyPath: usedURL]) else {
+        return
+      }
+    }
     // With only the target in its URL, the client could never come back if the target were lost.
     let isElected: Bool = broker.router.needsLease(namespace)
     let keepsWayBack: Bool = library.keepsMigrationURL && (isElected || !mayBeReplicator)
     // Its next lookup is redirected instead, and it keeps its own URL.
     if isElected, keepsWayBack, regionAddress == nil, !mayBeReplicator { return }
     sendMigration(of: kind, id, to: address, or: keepsWayBack ? regionAddress : nil)
+  }
+
+  private var usedURL: KeyPath<BrokerAddress, String> {
+    client?.routingScheme.map { $0 == "pulsar+ssl" } ?? isTLS ? \.serviceURLTLS : \.serviceURL
   }
 
   private func sendMigration(

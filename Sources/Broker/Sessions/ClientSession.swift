@@ -120,6 +120,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     var features: ProtoFeatureFlags
     /// Whether it reaches brokers through a proxy only.
     var isProxied = false
+    /// The scheme of its URL, if its proxy can route its commands to the topics' owners.
+    var routingScheme: String?
     var getsBrokerEntryMetadata: Bool = false
 
     /// The C++ client, and those built on it, drop the connection at a command they do not know.

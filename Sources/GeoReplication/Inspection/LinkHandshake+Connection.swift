@@ -19,7 +19,8 @@ extension LinkHandshake {
   static func names(of capabilities: LinkCapabilities) -> [String] {
     let streams: [(LinkCapabilities, String)] = [
       (.runs, "runs"), (.compression, "compression"), (.canary, "canary"), (.compactedViews, "compactedViews"),
-      (.transactions, "transactions"), (.finalWatermarks, "finalWatermarks"), (.epochStarts, "epochStarts"),
+      (.transactions, "transactions"), (.finalWatermarks, "finalWatermarks"), (.routedLookups, "routedLookups"),
+      (.epochStarts, "epochStarts"),
     ]
     return streams.filter { capabilities.contains($0.0) }.map(\.1)
       + LinkMessageKind.allCases.filter(capabilities.supports).map { "\($0)" }

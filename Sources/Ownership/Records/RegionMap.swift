@@ -38,6 +38,8 @@ package struct RegionMap: Sendable {
     sessions[holder.owner].map { owner in holder.next.flatMap { sessions[$0] } ?? owner }
   }
 
+  package func destination(of topic: TopicName) -> BrokerSession? { destination(holder(of: topic)) }
+
   package func owner(of bundle: BundleName) -> BrokerSession? {
     tables[bundle.namespace].flatMap { sessions[$0[bundle.range.lower].owner] }
   }

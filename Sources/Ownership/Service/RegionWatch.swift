@@ -1,3 +1,4 @@
+import Catalog
 import EventLoops
 import MetadataStore
 import Telemetry
@@ -77,6 +78,9 @@ package final class RegionWatch: Sendable {
     if let record { try apply(key, record, record.version) }
     return record
   }
+
+  /// Afterwards the map has every owner that was assigned before.
+  package func readOwners(of namespace: NamespaceName) async throws { try await read(RegionKeys.owners(of: namespace)) }
 
   /// Afterwards the map has every session that began before and still lasts.
   func readSessions() async throws {

@@ -28,7 +28,7 @@ extension PulsarFrameHandler {
 
 /// Whole frames in one buffer, whose sizes ``PulsarFrameDecoder`` has checked.
 public struct PulsarFrames {
-  let bytes: ByteBuffer
+  package let bytes: ByteBuffer
 
   /// Decodes one after the other. Those before a faulty one are handled.
   public func hand(to handler: any PulsarFrameHandler) throws(PulsarWireError) {

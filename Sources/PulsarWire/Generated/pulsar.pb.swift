@@ -1085,6 +1085,10 @@ public struct ProtoCommandConnect: Message {
   public var meridianClientAddress: String { get { _meridianClientAddress ?? "" } set { _meridianClientAddress = newValue } }
   public var hasMeridianClientAddress: Bool { _meridianClientAddress != nil }
   public mutating func clearMeridianClientAddress() { _meridianClientAddress = nil }
+  /// Set by a Meridian proxy that routes this library's commands to their topics' owners: the client's URL scheme.
+  public var meridianRoutingScheme: String { get { _meridianRoutingScheme ?? "" } set { _meridianRoutingScheme = newValue } }
+  public var hasMeridianRoutingScheme: Bool { _meridianRoutingScheme != nil }
+  public mutating func clearMeridianRoutingScheme() { _meridianRoutingScheme = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _clientVersion: String?
@@ -1099,6 +1103,7 @@ public struct ProtoCommandConnect: Message {
   private var _featureFlags: Boxed<ProtoFeatureFlags>?
   private var _proxyVersion: String?
   private var _meridianClientAddress: String?
+  private var _meridianRoutingScheme: String?
 
   public var missingField: String? {
     if _clientVersion == nil { return "CommandConnect.client_version" }
@@ -1121,6 +1126,7 @@ public struct ProtoCommandConnect: Message {
       case 82: try reader.message(&_featureFlags)
       case 90: _proxyVersion = try reader.byteString().text
       case 8002: _meridianClientAddress = try reader.byteString().text
+      case 8010: _meridianRoutingScheme = try reader.byteString().text
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -1129,6 +1135,7 @@ public struct ProtoCommandConnect: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.string(8010, _meridianRoutingScheme)
     writer.string(8002, _meridianClientAddress)
     writer.string(90, _proxyVersion)
     writer.message(82, _featureFlags)

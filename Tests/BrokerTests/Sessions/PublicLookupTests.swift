@@ -28,6 +28,23 @@ import Testing
     #expect(!outside.matches(host: nil, isProxied: true))
   }
 
+  @Test func anAddressThatListsABrokerIsNotThatOfTheProxies() throws {
+    let outside = try #require(PublicAddress(site))
+    let (linked, exposed) = (
+      try broker(["mesh:pulsar+ssl://eu.test:6661"]), try broker(["world:pulsar+ssl://eu.test:6651"])
+    )
+    #expect(outside.isOfProxies(scheme: "pulsar+ssl", before: [linked]))
+    #expect(!outside.isOfProxies(scheme: "pulsar", before: [linked]))
+    #expect(!outside.isOfProxies(scheme: "pulsar+ssl", before: [linked, exposed]))
+  }
+
+  @Test func aWayBackNeedsAnotherHostThatAListCanHold() {
+    #expect(RedirectURL.canJoin("pulsar://eu", "pulsar://us"))
+    for fallback in ["", "pulsar://eu:6650", "pulsar://[::1]"] {
+      #expect(!RedirectURL.canJoin("pulsar://eu,ap", fallback))
+    }
+  }
+
   @Test func aLookupLeadsToTheOwnerAndNotToAnyBroker() throws {
     let outside = try #require(PublicAddress(site))
     let mesh = "mesh:pulsar+ssl://eu.test:6661"

@@ -11,6 +11,7 @@ final class LibraryClient: @unchecked Sendable {
   enum Library: String {
     case java = "Pulsar-Java-v4.0.8"
     case cPlusPlus = "Pulsar-CPP-v4.2.0"
+    case go = "Pulsar Go v0.20.0"
   }
 
   /// Outside all regions, so that applications survive the loss of any.
@@ -60,6 +61,7 @@ final class LibraryClient: @unchecked Sendable {
   func lookUp(_ topic: TopicName, at migrated: ServiceAddress?) async throws -> PulsarConnection {
     let hosts: [String] = migrated.map { [$0.host] + $0.others.map(\.host) } ?? configuredHosts
     var connection: PulsarConnection = try await connect(toOneOf: hosts)
+    let asked: String = connection.address.host
     var lookup: ProtoCommandLookupTopic = .with { $0.topic = "\(topic)" }
     for _ in 0..<5 {
       lookup.requestID = connection.makeID()
@@ -69,7 +71,14 @@ final class LibraryClient: @unchecked Sendable {
         failures[Self.region(of: connection.address.host)] = stage.now
         throw PulsarClientError.broker(answer.error, answer.message)
       }
-      connection = try await connect(toOneOf: [ServiceAddress(answer.brokerServiceURL).host])
+      let named = try ServiceAddress(answer.brokerServiceURL)
+      if answer.proxyThroughServiceURL {
+        // Go takes the next host of its URL, whichever region has answered.
+        let next: String = hosts.drop { $0 != asked }.dropFirst().first ?? hosts[0]
+        connection = try await connect(toOneOf: [library == .go ? next : connection.address.host], leadingTo: named)
+      } else {
+        connection = try await connect(toOneOf: [named.host])
+      }
       if answer.response == .connect { return connection }
       lookup.authoritative = answer.authoritative
     }
@@ -103,9 +112,7 @@ final class LibraryClient: @unchecked Sendable {
   private var listsAllRegions: Bool { witness.story.election != nil }
 
   private var configuredHosts: [String] {
-    regions.filter(canReach).prefix(listsAllRegions ? .max : 1).flatMap { region in
-      (1...shape.brokers).map { "\(region)-broker-\($0)" }
-    }
+    regions.filter(canReach).prefix(listsAllRegions ? .max : 1).flatMap(shape.publicHosts)
   }
 
   private static func region(of host: String) -> String { String(host.prefix { $0 != "-" }) }
@@ -119,21 +126,25 @@ final class LibraryClient: @unchecked Sendable {
 
   private func canReach(_ host: String) -> Bool { !unreachable.contains(where: host.hasPrefix) }
 
-  private func connect(toOneOf hosts: [String]) async throws -> PulsarConnection {
+  private func connect(toOneOf hosts: [String], leadingTo broker: ServiceAddress? = nil) async throws
+    -> PulsarConnection
+  {
     guard let host = stage.dice.pick(1, of: preferred(of: hosts.filter(canReach))).first else {
       throw PulsarClientError.connection("no route to \(hosts)")
     }
-    if let known = pool[host] { return try await known.get() }
+    let address = ServiceAddress(host: host, port: 6650, isTLS: false)
+    let key: String = host + (broker.map { "/\($0.host)" } ?? "")
+    if let known = pool[key] { return try await known.get() }
     var options: ConnectionOptions = ConnectionOptions()
     (options.clientVersion, options.connectionTimeout) = (library.rawValue, .seconds(1))
     options.keepAliveInterval = .seconds(2)
     options.authentication = token.map { ("token", Array($0.utf8)) }
     let opening: EventLoopFuture<PulsarConnection> = PulsarConnection.connect(
-      to: ServiceAddress(host: host, port: 6650, isTLS: false), options: options, on: loop,
+      to: broker.map(address.leading) ?? address, options: options, on: loop,
       logger: stage.logger(machine.name))
-    pool[host] = opening
+    pool[key] = opening
     opening.flatMap { $0.closeFuture }.whenComplete { _ in
-      (self.pool[host], self.failures[Self.region(of: host)]) = (nil, self.stage.now)
+      (self.pool[key], self.failures[Self.region(of: host)]) = (nil, self.stage.now)
     }
     return try await opening.get()
   }

@@ -76,7 +76,7 @@ final class LibraryProducer: @unchecked Sendable {
     let lastID: Int64 = firstID + Int64(events.count) - 1
     // C++ gives a batch the ID of its last message, and sends no range.
     var metadata: MessageMetadata = MessageMetadata(
-      producerName: request.producerName, sequenceID: UInt64(client.library == .java ? firstID : lastID),
+      producerName: request.producerName, sequenceID: UInt64(client.library != .cPlusPlus ? firstID : lastID),
       publishTimeMs: WallClock.nowMs())
     func value(_ event: Event) -> ByteBuffer { ByteBuffer(string: event.isDeletion ? "" : "\(event.number)") }
     var payload: ByteBuffer = value(events[0])
@@ -91,7 +91,7 @@ final class LibraryProducer: @unchecked Sendable {
         batch.append(metadata: single, payload: value(event))
       }
       (payload, metadata.numMessagesInBatch) = (batch.finish(), Int32(events.count))
-      if client.library == .java { metadata.highestSequenceID = UInt64(lastID) }
+      if client.library != .cPlusPlus { metadata.highestSequenceID = UInt64(lastID) }
     }
     (metadata.uncompressedSize, metadata.replicateTo) = (UInt32(payload.readableBytes), only)
     metadata.schemaVersion = versions[schema].map { ByteBuffer(bytes: $0) }
@@ -134,7 +134,7 @@ final class LibraryProducer: @unchecked Sendable {
     if answer.hasTopicEpoch { request.topicEpoch = answer.topicEpoch }
     if initialSchema != nil { versions[initialSchema] = answer.schemaVersion }
     // Java takes the broker's ID until it has numbered a message, and C++ until it has a receipt.
-    if client.library == .java ? nextID == 0 : lastPublishedID == -1, !choosesIDs {
+    if client.library != .cPlusPlus ? nextID == 0 : lastPublishedID == -1, !choosesIDs {
       (lastPublishedID, nextID) = (answer.lastSequenceID, answer.lastSequenceID + 1)
     }
     client.stage.note("\(label) is open in \(link.region.name), after sequence ID \(answer.lastSequenceID)")

@@ -1,6 +1,6 @@
 import EventLoops
 
-/// A Java and a C++ application that run through a whole story. Methods that throw advance the time.
+/// A Java or Go application and a C++ application that run through a whole story. Methods that throw advance the time.
 final class Shop: @unchecked Sendable {
   let clients: [LibraryClient]
   /// It works when the shop publishes, and can reach the same regions.
@@ -17,8 +17,9 @@ final class Shop: @unchecked Sendable {
     self.bank = bank
     let order: [String] = mesh.stage.dice.pick(regions.count, of: regions)
     (self.witness, partitions) = (witness, witness.story.has(.partitions) ? mesh.stage.dice.number(1...2) : 1)
+    let first: LibraryClient.Library = mesh.shape.hasProxies ? .go : .java
     clients = [
-      LibraryClient("java", .java, regions: order, mesh, witness),
+      LibraryClient("\(first)", first, regions: order, mesh, witness),
       LibraryClient("python", .cPlusPlus, regions: order.reversed(), mesh, witness),
     ]
   }
@@ -48,9 +49,9 @@ final class Shop: @unchecked Sendable {
     for partition in 0..<partitions { addProducers(to: partition) }
   }
 
-  /// Java's producers change their schema without a restart.
+  /// Java's and Go's producers change their schema without a restart.
   func switchSchema(to next: RecordSchema) {
-    for producer in producers where producer.client.library == .java { producer.schema = next }
+    for producer in producers where producer.client.library != .cPlusPlus { producer.schema = next }
   }
 
   /// The active region has one more partition. Each client must learn that at its configured region.

@@ -122,7 +122,7 @@ final class StoryOperator: @unchecked Sendable {
   private func failover(to target: String, _ regions: RegionSet) async throws -> FailoverOperation {
     let reached: FailoverMesh = try await FailoverMesh(regions, timeout: .seconds(3))
     var operation: FailoverOperation = FailoverOperation(Self.namespace, to: target, in: reached)
-    operation.serviceURLs = ["pulsar://\(mesh.shape.hosts(of: target, port: 6650))"]
+    operation.serviceURLs = [mesh.shape.publicURL(of: target)]
     operation.stepTimeout = .seconds(4)
     return operation
   }

@@ -206,9 +206,9 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       if !region.shape.isTailCached { broker.managedLedgerCacheSize = 0 }
       if region.shape.isCrowded { (broker.maxMessagePublishBufferSize, broker.maxReadsInFlightSize) = (4096, 64) }
       region.shape.story?.configure(&broker)
-      if region.shape.story?.election?.sickness != nil, !region.isWitness {
+      if region.shape.story?.election?.sickness != nil || region.shape.hasProxies, !region.isWitness {
         broker.publicAddress = BrokerAddress(
-          serviceURL: "pulsar://\(region.shape.hosts(of: region.name, port: 6650))", serviceURLTLS: "",
+          serviceURL: region.shape.publicURL(of: region.name), serviceURLTLS: "",
           webServiceURL: "", webServiceURLTLS: "")
       }
       return broker

@@ -23,6 +23,7 @@ final class RegionLife: @unchecked Sendable {
   var storeFaults: [StoreFault: Int] = [:]
   private(set) var bookies: [BookieHost] = []
   private(set) var brokers: [BrokerHost] = []
+  var proxy: Assembly?
   var application: Application?
   /// The client processes of a ``Scenario``.
   var guests: [Machine] = []
@@ -54,6 +55,7 @@ final class RegionLife: @unchecked Sendable {
     brokers = (1...(isWitness ? 1 : shape.brokers)).map { BrokerHost("\(name)-broker-\($0)", self) }
     for bookie in bookies { bookie.start() }
     for broker in brokers { stage.after(.milliseconds(30)) { broker.start() } }
+    if shape.hasProxies { stage.after(.milliseconds(30)) { ProxyHost.start(in: self) } }
   }
 
   var stage: Stage { internet.stage }

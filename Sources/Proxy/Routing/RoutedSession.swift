@@ -1,0 +1,259 @@
+import Bytes
+import Catalog
+import EventLoops
+import Ownership
+import PulsarWire
+import Transport
+
+/// Makes a region's brokers look like one, for a client that cannot tell the proxy which of them it wants. Confined to the
+/// client's loop.
+///
+/// Each broker gets the client's own CONNECT, and decides what the client may do. Frames pass unchanged. The loss of an open
+/// channel ends the session, because only the client can repeat what was in flight.
+final class RoutedSession: ConnectionOwner, @unchecked Sendable {
+  private enum Phase {
+    /// The first broker is checking the credentials. Until it has accepted them, the client is not read.
+    case greeting
+    case routing
+    /// The client's frames wait, so that none overtakes the request.
+    case findingOwner
+    case closed
+  }
+
+  private static let linger: TimeAmount = .seconds(5)
+
+  private let service: ProxyService
+  private let client: Connection
+  private var greeting: ProtoCommandConnect
+  private var phase: Phase = .greeting
+  private var table = RouteTable()
+  private var channels: [BrokerChannel] = []
+  private var lastChannel: RouteTable.Channel = RouteTable.first
+  private var decoder = PulsarFrameDecoder()
+  /// Whole frames of the client that have not been passed on.
+  private var unrouted = ByteBuffer()
+  private var timer: Scheduled<Void>?
+
+  /// The owner of both connections must pass their events on.
+  init(
+    _ service: ProxyService, _ client: Connection, greeting: ProtoCommandConnect, to broker: BrokerEndpoint,
+    over connection: Connection
+  ) {
+    (self.service, self.client, self.greeting) = (service, client, greeting)
+    channels = [BrokerChannel(RouteTable.first, to: broker.session)]
+    channels[0].greet(with: greeting, over: connection)
+    checkBrokers()
+  }
+
+  func opened(_ connection: Connection) {}
+
+  func received(_ bytes: ByteBuffer, on connection: Connection) {
+    guard phase != .closed else { return }
+    if connection === client {
+      decoder.feed(bytes)
+    } else if let channel = channel(of: connection) {
+      channel.feed(bytes)
+      do {
+        while let frames = try channel.nextFrames() { try pass(frames, from: channel) }
+      } catch {
+        lose(channel, "\(error)")
+      }
+    }
+    advance()
+  }
+
+  func writabilityChanged(_ connection: Connection) { advance() }
+
+  func closed(_ connection: Connection, reason: (any Error)?) {
+    if connection === client {
+      close()
+    } else if let channel = channel(of: connection) {
+      lose(channel, "it closed the connection")
+      advance()
+    }
+  }
+
+  private func channel(of connection: Connection) -> BrokerChannel? { channels.first { $0.connection === connection } }
+
+  private var readsClient: Bool { phase == .routing && channels.allSatisfy(\.isWritable) }
+
+  /// Routes what the client has sent, and reads each side only while the other takes more.
+  private func advance() {
+    do {
+      while phase == .routing {
+        if unrouted.readableBytes == 0 { unrouted = try decoder.nextFrames()?.bytes ?? ByteBuffer() }
+        guard unrouted.readableBytes > 0 else { break }
+        try routeNext()
+      }
+    } catch {
+      close(because: "\(error)")
+    }
+    guard phase != .closed else { return }
+    for channel in channels { channel.flush() }
+    if readsClient { client.resumeReading() } else { client.pauseReading() }
+    for channel in channels where channel.isOpen {
+      if client.isWritable { channel.connection?.resumeReading() } else { channel.connection?.pauseReading() }
+    }
+  }
+
+  // MARK: From the client
+
+  private func routeNext() throws(PulsarWireError) {
+    let head = try FrameHead(of: unrouted)
+    guard let frame = unrouted.readSlice(length: head.size) else { throw .malformedFrame("the frame is incomplete") }
+    switch table.route(fromClient: head) {
+    case .channel(let number): channels.first { $0.number == number }?.send(frame)
+    case .owner: findOwner(for: TopicRequest(try ProtoBaseCommand(frame: frame)), frame)
+    case .allChannels:
+      if head.type == .authResponse { greeting.refresh(with: try ProtoBaseCommand(frame: frame).authResponse) }
+      for channel in channels where channel.isOpen {
+        channel.send(frame)
+        if head.type == .ping { channel.expectPong() }
+      }
+    }
+  }
+
+  private func findOwner(for request: TopicRequest, _ frame: ByteBuffer) {
+    guard let topic = request.topic, service.watch.map.destination(of: topic) == nil else {
+      return send(request, frame)
+    }
+    // The client's lookup may just have assigned the topic, and Go does not repeat its first request.
+    phase = .findingOwner
+    Task(on: client.eventLoop) { [self] in
+      await service.logger.attempt("read the owners of \(topic.namespace)", level: .debug) {
+        try await withTimeout(.seconds(1), on: client.eventLoop) { [watch = service.watch] in
+          try await watch.readOwners(of: topic.namespace)
+        }
+      }
+      client.eventLoop.execute { [self] in
+        guard phase == .findingOwner else { return }
+        phase = .routing
+        send(request, frame)
+        advance()
+      }
+    }
+  }
+
+  private func send(_ request: TopicRequest, _ frame: ByteBuffer) {
+    guard !table.isFull else { return close(because: "it has \(RouteTable.capacity) producers and consumers") }
+    let owner: BrokerSession? = request.topic.flatMap(service.watch.map.destination(of:))
+    // Without an owner, any broker either acquires the topic or says why not.
+    let channel: BrokerChannel = owner.flatMap(channel(to:)) ?? channels[0]
+    if let handle = request.handle { table.open(handle, at: channel.number) }
+    channel.send(frame, request: request.id)
+  }
+
+  private func channel(to owner: BrokerSession) -> BrokerChannel? {
+    if let known = channels.first(where: { $0.broker == owner.id }) { return known }
+    guard let endpoint = BrokerEndpoint(owner, service.brokerPort) else { return nil }
+    lastChannel += 1
+    let channel = BrokerChannel(lastChannel, to: owner.id)
+    channels.append(channel)
+    // In a later step, because a failure can be immediate and must find the request waiting.
+    client.eventLoop.execute { [self] in
+      service.connect(to: endpoint, on: client.eventLoop, for: self).whenComplete { self.connected(channel, $0) }
+    }
+    return channel
+  }
+
+  private func connected(_ channel: BrokerChannel, _ result: Result<Connection, any Error>) {
+    switch result {
+    case .failure(let error):
+      lose(channel, ErrorText.describe(error))
+      advance()
+    case .success(let connection):
+      guard channels.contains(where: { $0 === channel }) else { return connection.close() }
+      channel.greet(with: greeting, over: connection)
+    }
+  }
+
+  // MARK: From the brokers
+
+  private func pass(_ frames: ByteBuffer, from channel: BrokerChannel) throws(PulsarWireError) {
+    var rest: ByteBuffer = frames
+    // The frames since the last one that was withheld go out in one write.
+    var run: ByteBuffer = frames
+    func endRun() {
+      let length: Int = run.readableBytes - rest.readableBytes
+      if length > 0 { client.writeAndFlush(run.subslice(0..<length)) }
+    }
+    while rest.readableBytes > 0 {
+      let head = try FrameHead(of: rest)
+      if !channel.isOpen {
+        guard try accept(ProtoBaseCommand(frame: rest), from: channel) else { return }
+      }
+      if head.type == .ping, !readsClient {
+        // Another broker's backpressure delays the client's own answer.
+        var pong = ByteBuffer()
+        PulsarFrameEncoder.encodePong(into: &pong)
+        channel.send(pong)
+      }
+      let passes: Bool = table.passes(head, from: channel.number)
+      if !passes { endRun() }
+      rest.moveReaderIndex(forwardBy: head.size)
+      if !passes { run = rest }
+    }
+    endRun()
+  }
+
+  /// Takes a broker's answer to CONNECT, and returns whether the channel is open.
+  private func accept(_ answer: ProtoBaseCommand, from channel: BrokerChannel) -> Bool {
+    guard answer.type == .connected else {
+      if phase == .greeting { client.writeAndFlush(answer.frame) }
+      lose(channel, answer.error.message)
+      return false
+    }
+    let limit = Int(answer.connected.maxMessageSize)
+    decoder.maxMessageSize = phase == .greeting ? limit : max(limit, decoder.maxMessageSize)
+    if phase == .greeting { phase = .routing }
+    channel.open()
+    return true
+  }
+
+  // MARK: Failures
+
+  /// A machine that has lost power closes nothing.
+  private func checkBrokers() {
+    timer = client.eventLoop.scheduleTask(in: .seconds(2)) { [self] in
+      for channel in channels {
+        if !client.isWritable { channel.excuseSilence() }
+        if channel.isSilent || !service.watch.map.has(channel.broker) { lose(channel, "it does not answer") }
+      }
+      advance()
+      if phase != .closed { checkBrokers() }
+    }
+  }
+
+  /// A broker that cannot be reached fails only the requests for its own topics.
+  private func lose(_ channel: BrokerChannel, _ reason: String) {
+    guard let index = channels.firstIndex(where: { $0 === channel }) else { return }
+    // Errors would pile up for a client that does not read them.
+    guard !channel.isOpen, channel.number != RouteTable.first, client.waitingBytes < 16 << 20 else { return close() }
+    channels.remove(at: index)
+    table.remove(channel.number)
+    channel.connection?.close()
+    for id in channel.waitingRequests {
+      client.writeAndFlush(
+        ProtoBaseCommand.error(id, .serviceNotReady, "The proxy cannot reach the broker: \(reason)").frame)
+    }
+  }
+
+  private func close(because reason: String) {
+    service.logger.info(
+      "closed client connection", metadata: ["client": greeting.meridianClientAddress, "reason": reason])
+    close()
+  }
+
+  private func close() {
+    guard phase != .closed else { return }
+    phase = .closed
+    timer.take()?.cancel()
+    for channel in channels { channel.flush() }
+    for connection in [client] + exchange(&channels, with: []).compactMap(\.connection) where connection.isActive {
+      // Last receipts and acknowledgements are still on their way.
+      connection.closeOutput()
+      connection.resumeReading()
+      client.eventLoop.scheduleTask(in: Self.linger) { [weak connection] in connection?.close() }
+    }
+  }
+}
