@@ -79,6 +79,11 @@ package final class Doorkeeper: Sendable {
   /// The fingerprints of the keys and OpenID issuers in the settings. Regions with one in common accept the same tokens.
   package var signers: [String] { authenticator.withLockedValue { $0 }.signers }
 
+  /// The credentials of other regions that a namespace accepts, by issuing region.
+  package func sharedCredentials(in namespace: NamespaceName) -> [String: [IssuedCredentials]] {
+    guests.withLockedValue { $0 }.accepted(in: namespace)
+  }
+
   /// What other regions need to verify this broker's tokens.
   package func offer(incarnation: UInt64) -> CredentialOffer {
     authenticator.withLockedValue { $0 }.offer(incarnation: incarnation)

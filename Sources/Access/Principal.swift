@@ -26,6 +26,8 @@ package struct Principal: Hashable, Sendable, CustomStringConvertible {
   package var peerRegion: String?
   /// Set for a shared credential; ``GuestAuthorizer`` decides what it may do.
   package var guest: Guest?
+  /// Nil if only a proxy has seen the credential.
+  package var credential: CredentialOrigin?
 
   package init(role: String? = nil, address: String = "") { (self.role, self.address) = (role.map(Name.init), address) }
 

@@ -87,7 +87,9 @@ import Transport
     var who = try certificate("shop")
     who.proof = local.proof
     #expect(await principal(who)?.guest?.namespaces == [shared])
-    #expect(await principal(local) == Principal(role: "app"))
+    var own = Principal(role: "app")
+    own.credential = .secretToken
+    #expect(await principal(local) == own)
   }
 
   @Test(arguments: ["gate", "app"]) func onlyAProxyVouchesForACertificate(sender: String) async throws {

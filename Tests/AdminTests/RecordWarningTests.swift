@@ -25,6 +25,8 @@ import Testing
         "POST", "clusters/far", #"{"brokerClientTlsTrustStore":"a.jks","brokerClientSslFactoryPlugin":"a.B"}"#,
         ["key stores", "brokerClientSslFactoryPlugin"]
       ),
+      ("POST", "clusters/far", #"{"brokerClientTlsFactoryClassName":"default"}"#, []),
+      ("POST", "clusters/far", #"{"brokerClientTlsFactoryClassName":"a.B"}"#, ["brokerClientTlsFactoryClassName"]),
       ("POST", "clusters/far/peers", #"["us"]"#, ["peerClusterNames"]),
     ]
     try await AdminFixture.run { api in

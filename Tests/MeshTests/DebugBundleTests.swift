@@ -73,7 +73,8 @@ import Testing
   @Test(arguments: [
     "tokenSecretKey", "tokenPublicKey", "basicAuthConf", "brokerClientAuthenticationParameters",
     "authenticationParameters", "brokerClientTlsKeyStorePassword", "brokerClientSslFactoryPluginParams",
-    "s3ManagedLedgerOffloadCredentialSecret", "metadataStoreUrl", "s3ManagedLedgerOffloadServiceEndpoint",
+    "brokerClientTlsFactoryConfig", "s3ManagedLedgerOffloadCredentialSecret", "metadataStoreUrl",
+    "s3ManagedLedgerOffloadServiceEndpoint",
   ]) func removesAFieldAndItsQuotations(key: String) throws {
     let document = JSONValue.array([.object([key: .string("u:a HUSH b@h"), "reason": .string("bad u:a HUSH b@h")])])
     var redactor = Redactor()

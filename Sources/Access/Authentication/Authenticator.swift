@@ -8,11 +8,13 @@ import Transport
 /// Finds out who somebody is, by the settings and key files of one moment.
 package struct Authenticator: Sendable {
   private enum Provider: String { case token, tls, basic, openid }
-  private typealias Proven = (role: String, endMs: Int64?, guest: Principal.Guest?)
+  private typealias Proven = (role: String, endMs: Int64?, guest: Principal.Guest?, credential: CredentialOrigin)
 
   let settings: AccessConfiguration
   private var providers: Set<Provider> = []
   private var keys: [TokenKey] = []
+  /// For each of `keys`.
+  private var keyOrigins: [CredentialOrigin] = []
   private var passwords: PasswordChecks?
   var issuers: NameMap<IssuerKeys> = [:]
   /// The revocations of this region, and its name.
@@ -60,6 +62,7 @@ package struct Authenticator: Sendable {
       guard all.count == 1 else { throw InputError("the basic provider requires exactly one file in basicAuthConf") }
       passwords = PasswordChecks(all[0])
     }
+    keyOrigins = keys.map { $0.sharedForm == nil ? .secretToken : .token(key: $0.fingerprint) }
     if providers.contains(.openid) { issuers = try IssuerKeys.all(settings.openID) }
   }
 
@@ -91,9 +94,9 @@ package struct Authenticator: Sendable {
     issued.audiences = settings.tokens.audiences
     if providers.contains(.tls) { issued.certificateRole = settings.certificateRole.rawValue }
     let hasSecretKey: Bool = issued.tokenKeys.count < keys.count
-    if hasSecretKey { issued.unshared.append("tokens signed with tokenSecretKey") }
-    if providers.contains(.basic) { issued.unshared.append("passwords") }
-    if providers.contains(.openid) { issued.unshared.append("OpenID tokens") }
+    if hasSecretKey { issued.unshared.append(CredentialOrigin.secretToken.kind) }
+    if providers.contains(.basic) { issued.unshared.append(CredentialOrigin.password.kind) }
+    if providers.contains(.openid) { issued.unshared.append(CredentialOrigin.openID.kind) }
     return CredentialOffer(issued, authenticates: settings.authenticates, hasSecretKey: hasSecretKey)
   }
 
@@ -102,8 +105,10 @@ package struct Authenticator: Sendable {
     if let chain = who.guestChain { return try await principal(of: who, certified: guests.match(chain: chain), guests) }
     // A proxy that names nobody must not lend its own certificate to its client.
     let certificate = who.isProxied && who.originalRole == nil ? nil : who.certificate
-    var (role, endMs, guest) = try await check(who.proof, certificate, guests)
+    let proven: Proven = try await check(who.proof, certificate, guests)
+    var (role, endMs, guest) = (proven.role, proven.endMs, proven.guest)
     var principal = Principal(address: who.address)
+    principal.credential = proven.credential
     if settings.proxies.has(role) {
       principal.proxy = Name(role)
       guard let original = who.originalRole, !original.isEmpty else {
@@ -114,9 +119,11 @@ package struct Authenticator: Sendable {
           "the proxy identifies the client by its certificate's common name, but tlsRoleSource is not CN")
       }
       role = original
+      principal.credential = who.isOriginalCommonName ? .certificate : nil
       if settings.checksOriginalProof, let proof = who.originalProof {
         let client = try await check(proof, nil, guests)
         (role, endMs, guest) = (client.role, [endMs, client.endMs].compactMap { $0 }.min(), client.guest)
+        principal.credential = client.credential
       } else if let proof = who.originalProof {
         try revoked.list.check(proof, role: role)
       }
@@ -135,7 +142,7 @@ package struct Authenticator: Sendable {
     -> Principal
   {
     var principal: Principal = Principal(role: certified.role, address: who.address)
-    principal.guest = certified.scope
+    (principal.guest, principal.credential) = (certified.scope, .shared(by: certified.scope.region))
     if !who.proof.secret.isEmpty || certified.role == nil {
       let proven: Proven = try await check(who.proof, nil, guests)
       (principal.role, principal.endMs) = (Name(proven.role), proven.endMs)
@@ -169,26 +176,29 @@ package struct Authenticator: Sendable {
         let role = match.role
       else { return nil }
       guard !settings.reservedRoles.has(role) else { throw GuestIssuers.reserved(role, of: match.scope.region) }
-      return (role, match.endMs, match.scope)
+      return (role, match.endMs, match.scope, .shared(by: match.scope.region))
     }
     // Without a provider for tokens, the client would get the anonymous role.
     if providers.isDisjoint(with: [.token, .openid]), certificate?.isVerified != true, let guest = try asGuest() {
       return guest
     }
     do {
-      let own: (role: String, endMs: Int64?) = try await check(proof, certificate)
-      return (own.role, own.endMs, nil)
+      return try await check(proof, certificate)
     } catch let refusal as InputError {
       guard let guest = try asGuest() else { throw refusal }
       return guest
     }
   }
 
-  private func check(_ proof: Proof, _ certificate: TLSPeer?) async throws -> (role: String, endMs: Int64?) {
+  private func check(_ proof: Proof, _ certificate: TLSPeer?) async throws -> Proven {
     if proof.method == "token", !providers.isDisjoint(with: [.token, .openid]) {
       let token = try Token(String(proof.secret.trimmed))
       guard let issuer = token.claims.text("iss").flatMap({ issuers[$0] }) else {
-        do throws(InputError) { return try settings.tokens.check(token, keys: keys, nowMs: WallClock.nowMs()) } catch {
+        do throws(InputError) {
+          let (role, endMs): (String, Int64?) = try settings.tokens.check(token, keys: keys, nowMs: WallClock.nowMs())
+          // One of the keys has signed it, so the last need not be tried again.
+          return (role, endMs, nil, keyOrigins[keys.dropLast().firstIndex(where: token.isSigned) ?? keys.count - 1])
+        } catch {
           guard providers.contains(.openid), let name = token.claims.text("iss") else { throw error }
           let unlisted =
             "the token's issuer \(name.shown) is not in openIDAllowedTokenIssuers, which must match exactly"
@@ -196,20 +206,21 @@ package struct Authenticator: Sendable {
         }
       }
       guard token.claims["exp"] != nil else { throw InputError("an OpenID token must have an expiry time") }
-      return try settings.openID.rules.check(
+      let (role, endMs): (String, Int64?) = try settings.openID.rules.check(
         token, keys: await issuer.keys(id: token.header.text("kid")), nowMs: WallClock.nowMs())
+      return (role, endMs, nil, .openID)
     }
     if proof.method == "basic", let passwords {
       let user: String = try await passwords.user(of: proof)
-      return (user, nil)
+      return (user, nil, nil, .password)
     }
     if providers.contains(.tls), let certificate, certificate.isVerified {
       guard let name = settings.certificateRole.name(in: certificate) else {
         throw InputError("the certificate has no \(settings.certificateRole.rawValue)")
       }
-      return (name, nil)
+      return (name, nil, nil, .certificate)
     }
-    guard settings.anonymousRole.isEmpty else { return (settings.anonymousRole, nil) }
+    guard settings.anonymousRole.isEmpty else { return (settings.anonymousRole, nil, nil, .anonymous) }
     throw InputError(
       "this region requires credentials; accepted methods: \(providers.map(\.rawValue).sorted().joined(separator: ", "))"
     )

@@ -87,6 +87,12 @@ package struct GuestIssuers: Sendable {
   /// The CAs that TLS ports must admit.
   package var trusts: [ClientTrust] { issuers.compactMap(\.trust) }
 
+  /// By issuing region.
+  func accepted(in namespace: NamespaceName) -> [String: [IssuedCredentials]] {
+    Dictionary(
+      issuers.filter { $0.namespaces.contains(namespace) }.map { ($0.region, [$0.credentials]) }, uniquingKeysWith: +)
+  }
+
   static func reserved(_ role: String, of region: String) -> InputError {
     InputError(
       "region \(region) shares only the credentials of applications, and \(role.shown) is the role of a superuser, "

@@ -8,7 +8,7 @@ struct ClusterRoutes {
   private static var secrets: [WritableKeyPath<ClusterData, String?>] {
     [
       \.authenticationParameters, \.brokerClientTlsKeyStorePassword, \.brokerClientTlsTrustStorePassword,
-      \.brokerClientSslFactoryPluginParams,
+      \.brokerClientSslFactoryPluginParams, \.brokerClientTlsFactoryConfig,
     ]
   }
 
@@ -31,7 +31,11 @@ struct ClusterRoutes {
     }
     routes.post("\(base)/:cluster", needs: .operate) { request in
       let data = try request.json(ClusterData.self, "cluster data")
-      try await policies.updateCluster(try request.parameter("cluster")) { present in
+      let name: String = try request.parameter("cluster")
+      try await services.sources.peers?.store.load()
+      let isJoined: Bool = services.sources.peers?.store.all[name] != nil
+      var warnings: [String] = []
+      try await policies.updateCluster(name) { present in
         let before = exchange(&present, with: data)
         // A record that was read, changed and written back keeps its secrets.
         for secret in Self.secrets where data[keyPath: secret] == SecretSource.hidden {
@@ -39,8 +43,10 @@ struct ClusterRoutes {
         }
         // Peers have an endpoint of their own.
         present.peerClusterNames = data.peerClusterNames ?? before.peerClusterNames
+        if isJoined { warnings = try present.keepTLS(of: before, region: name) }
       }
-      return services.stored(lacking: MissingFeature.requested(by: data))
+      return services.stored(
+        lacking: MissingFeature.requested(by: data), warning: warnings.isEmpty ? nil : warnings.joined(separator: "; "))
     }
     routes.delete("\(base)/:cluster", needs: .operate) { request in
       try await policies.deleteCluster(try request.parameter("cluster"))

@@ -156,7 +156,9 @@ extension ClientSession {
     return topicUses.map {
       (
         $0.topic.namespace,
-        FailoverFacts.Client(role: role, topic: $0.topic.partitionedTopic.description, action: $0.action)
+        FailoverFacts.Client(
+          role: role, topic: $0.topic.partitionedTopic.description, action: $0.action,
+          credential: identity.principal.credential)
       )
     }
   }

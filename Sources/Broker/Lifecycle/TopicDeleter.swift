@@ -32,6 +32,7 @@ public final class TopicDeleter: Sendable {
   private let indexer: IdleIndexer
   private let topics: TopicProvider
   package let localDeletions: LocalDeletions
+  private let standbyGuard: StandbyDeletionGuard
   private let deletions: Deletions<Deletion> = Deletions()
 
   init(
@@ -39,6 +40,7 @@ public final class TopicDeleter: Sendable {
     peers: PeerClient, catalog: TopicCatalog, indexer: IdleIndexer, topics: TopicProvider, turns: TurnReceiver
   ) {
     localDeletions = LocalDeletions(context: context, turns: turns)
+    standbyGuard = StandbyDeletionGuard(context: context, turns: turns)
     (self.context, self.directory) = (context, directory)
     (self.idleTopics, self.resolver, self.peers) = (idleTopics, resolver, peers)
     (self.catalog, self.indexer, self.topics) = (catalog, indexer, topics)
@@ -63,6 +65,7 @@ public final class TopicDeleter: Sendable {
       await directory.remove(name) { await $0.close() }
       return
     }
+    if end != .forsaken { try await standbyGuard.check(name, parts: [name]) }
     if end != .forced {
       // Checked and closed in one: nobody can publish in between. Nothing that may fail comes behind that but the removal,
       // after which a topic that is still there is loaded anew.
@@ -89,6 +92,9 @@ public final class TopicDeleter: Sendable {
   public func deletePartitionedTopic(_ name: TopicName, force: Bool) async throws {
     guard let count = try await context.policies.storedPartitions(of: name) else {
       throw BrokerError.topicNotFound(name)
+    }
+    if !context.policies.isBeingDeleted(name) {
+      try await standbyGuard.check(name, parts: (0..<count).map { name.partition($0) })
     }
     if force { try await localDeletions.record((0..<count).map { name.partition($0) }) }
     guard !force, let whole = try await resolver.partitionedMetadata(of: name) else {

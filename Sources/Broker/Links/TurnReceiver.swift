@@ -78,7 +78,11 @@ final class TurnReceiver: Sendable {
     guard let topic = try await topics.storedTopic(name) else {
       return OwedEntries(incarnation: context.configuration.incarnation)
     }
-    return try await topic.eventLoop.submit { try topic.order.owed(to: destination) }.get()
+    return try await topic.eventLoop.submit {
+      var owed: OwedEntries = try topic.order.owed(to: destination)
+      owed.retainsFor = topic.history.first(after: .earliest) == nil ? [] : topic.regionsToAsk
+      return owed
+    }.get()
   }
 
   func entries(of name: TopicName, in region: String, for local: OwedEntries.Origin) async throws -> OwedEntries {

@@ -49,6 +49,10 @@ public struct ClusterData: Codable, Hashable, Sendable {
   public var brokerClientSslFactoryPlugin: String?
   /// Stored for Pulsar's tools.
   public var brokerClientSslFactoryPluginParams: String?
+  /// Stored for the tools of Pulsar 5.
+  public var brokerClientTlsFactoryClassName: String?
+  /// The factory's parameters, which can contain secrets.
+  public var brokerClientTlsFactoryConfig: String?
   /// Advertised listener that links ask for.
   public var listenerName: String?
   /// Whether the cluster was migrated elsewhere.

@@ -32,6 +32,9 @@ extension MissingFeature {
     {
       features.append(.tlsPlugins)
     }
+    if isSet(cluster.brokerClientTlsFactoryClassName), cluster.brokerClientTlsFactoryClassName != "default" {
+      features.append(.tlsFactories)
+    }
     if cluster.peerClusterNames?.isEmpty == false { features.append(.peerClusters) }
     return features
   }

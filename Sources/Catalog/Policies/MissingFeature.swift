@@ -14,5 +14,6 @@ public enum MissingFeature: String, Sendable {
     Java key stores are not supported; set brokerClientTrustCertsFilePath, brokerClientCertificateFilePath and \
     brokerClientKeyFilePath to PEM files
     """
+  case tlsFactories = "brokerClientTlsFactoryClassName is a Java plugin, which is not supported"
   case tlsPlugins = "brokerClientSslFactoryPlugin is a Java plugin, which is not supported"
 }

@@ -1,3 +1,4 @@
+import Catalog
 import LogModel
 import Statistics
 
@@ -97,9 +98,11 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     package var topic: String
     /// `produce` or `consume`.
     package var action: String
+    /// Nil if it is unknown.
+    package var credential: CredentialOrigin?
 
-    package init(role: String, topic: String, action: String) {
-      (self.role, self.topic, self.action) = (role, topic, action)
+    package init(role: String, topic: String, action: String, credential: CredentialOrigin? = nil) {
+      (self.role, self.topic, self.action, self.credential) = (role, topic, action, credential)
     }
   }
 

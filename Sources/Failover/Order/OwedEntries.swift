@@ -40,6 +40,8 @@ package struct OwedEntries: Codable, Hashable, Sendable {
   package var holdings: [Holding]
   /// The refill or collection that the answer takes into account.
   package var orderID: Int64?
+  /// The topic's destinations if it retains messages, and otherwise empty. Nil without the topic, and from 0.3.0.
+  package var retainsFor: [String]?
 
   package init(incarnation: UInt64, holdings: [Holding] = []) {
     (self.incarnation, self.holdings) = (incarnation, holdings)

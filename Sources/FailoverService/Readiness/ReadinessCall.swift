@@ -12,6 +12,8 @@ enum ReadinessCall: Codable, Sendable {
     let grants: AuthPolicies
     let regions: [String]
     let testsStorage: Bool
+    /// The sender's public keys, without its CAs. Nil from 0.3.0.
+    var credentials: IssuedCredentials?
   }
 
   struct Answer: Codable, Sendable {
@@ -21,6 +23,7 @@ enum ReadinessCall: Codable, Sendable {
     let refill: RefillOrder?
     var refusedClients: [String] = []
     var missingGrants: [String] = []
+    var refusedCredentials: [String]?
   }
 
   case inspect(question: Question)

@@ -1,3 +1,4 @@
+import Access
 import Broker
 import Catalog
 import EventLoops
@@ -36,7 +37,9 @@ struct ReadinessInquiry: Sendable {
     readiness.add(.topics(facts), of: local)
     let question: ReadinessCall.Question = ReadinessCall.Question(
       clients: facts.clients, grants: broker.policies.cachedPolicies(for: namespace)?.authPolicies ?? AuthPolicies(),
-      regions: [local] + broker.resolver.destinations(of: namespace).sorted(), testsStorage: !isRoutine)
+      regions: [local] + broker.resolver.destinations(of: namespace).sorted(), testsStorage: !isRoutine,
+      credentials: facts.clients.isEmpty
+        ? nil : broker.configuration.doorkeeper.offer(incarnation: broker.configuration.incarnation).credentials)
     guard let answer: ReadinessCall.Answer = try await send(.inspect(question: question)) else {
       return (readiness, ["the grants and schemas of \(target), because it runs an earlier release"])
     }
@@ -46,6 +49,7 @@ struct ReadinessInquiry: Sendable {
     readiness.target = Readiness.Target(survey: survey, facts: answer.facts, policies: policies)
     readiness.topics = [local: facts, target: answer.facts]
     readiness.add(.refusals(clients: answer.refusedClients, grants: answer.missingGrants), of: local)
+    readiness.add(.credentials(refused: answer.refusedCredentials ?? []), of: local)
 
     do {
       let found: SchemaComparison = try await withTimeout(schemaTimeout) { try await compareSchemas() }

@@ -62,6 +62,14 @@ struct ReadinessResponder: Sendable {
       answer.refusedClients = Array(clients.sorted().prefix(Self.mostRefusals))
       answer.missingGrants = Array(grants.sorted().prefix(Self.mostRefusals))
     }
+    if let source = question.credentials?.withinLimits() {
+      let doorkeeper: Doorkeeper = broker.configuration.doorkeeper
+      let forecast: CredentialForecast = CredentialForecast(
+        from: source, to: own.region, doorkeeper.offer(incarnation: broker.configuration.incarnation),
+        shared: doorkeeper.sharedCredentials(in: namespace))
+      answer.refusedCredentials = Array(
+        forecast.refusals(of: question.clients, access, policies).prefix(Self.mostRefusals))
+    }
     return answer
   }
 }

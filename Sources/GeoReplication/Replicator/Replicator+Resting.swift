@@ -36,6 +36,10 @@ extension Replicator {
 
   func wake() {
     guard state.stage.isIdle || state.stage.isReportingIdle else { return }
+    guard
+      !state.isCopyDeleted || needsCopy(in: link.remoteIncarnation ?? state.remote.incarnation)
+        || RemoteCopy(of: topic, in: link.remote).isSending
+    else { return }
     // The topic's maintenance lets the replicator rest again.
     topic.wakeMaintenance()
     if cursor.properties[.settled] != nil { saveProperties() }

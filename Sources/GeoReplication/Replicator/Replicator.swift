@@ -160,6 +160,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     perform(stall.map { state.stalled(reason: $0) } ?? [])
     unparkIfNeeded()
     noteEndedTransactions()
+    if state.isCopyDeleted { wake() }
     repeatIdleReport(now: now)
     if isToPulsar { topic.tickMarkers() }
     lookAtOldest()
@@ -247,9 +248,11 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
         let stream = OutboundStream(of: self, origin: link.region, over: link, on: connection, epoch: epoch)
         self.stream = stream
         state.connected(to: connection.peer?.incarnation)
+        let keepsDeleted: Bool = !needsCopy(in: connection.peer?.incarnation)
         link.openStream(
           of: topic.name, partitions: partitions, gaps: stream.gapDelivery == .onOpen ? state.remote.gaps : nil,
-          onlyExisting: state.stage.isReportingIdle, isCompacted: topic.isCompacted && topic.localCounters.messages > 0,
+          onlyExisting: keepsDeleted || state.stage.isReportingIdle,
+          isCompacted: topic.isCompacted && topic.localCounters.messages > 0,
           restored: state.remote.isNew(connection.peer?.incarnation) ? RestoredKeys.announcement(of: topic) : nil,
           producerID: stream.producerID, epoch: epoch, on: connection,
           onAnswer: { stream.noteAnswer(promised: $0, $1) }
@@ -259,10 +262,11 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
           switch result {
           case .failure(let error):
             owner = nil
-            if case PulsarClientError.broker(.topicNotFound, _) = error,
-              let actions = state.topicIsMissing(epoch: epoch, head: topic.log.lastConfirmed)
-            {
-              return perform(actions)
+            if case PulsarClientError.broker(.topicNotFound, _) = error {
+              if let actions = state.topicIsMissing(epoch: epoch, head: topic.log.lastConfirmed) {
+                return perform(actions)
+              }
+              if keepsDeleted { return acceptDeletion(found: stream) }
             }
             guard state.skipOrder != nil, case PulsarClientError.broker(.topicTerminatedError, _) = error else {
               return fail(epoch, ErrorText.describe(error))

@@ -58,6 +58,8 @@ public struct ReplicatorState: Sendable {
   public private(set) var refusals = 0
   /// Whether nothing but an operator can help: what the remote says cannot be true of this log.
   public private(set) var isStuck = false
+  /// Whether the replicator is idle because the remote has deleted its copy.
+  private(set) var isCopyDeleted: Bool = false
 
   /// A replicator that has not started.
   ///
@@ -442,6 +444,25 @@ public struct ReplicatorState: Sendable {
     return canRest(head: head) ? becomeIdle(schedule) : nil
   }
 
+  /// Whether this incarnation has had the topic and is owed no entry, so that a stream has nothing to create it for.
+  func owesNothing(to incarnation: UInt64?, head: Position) -> Bool {
+    incarnation != nil && incarnation == remote.incarnation && !isStuck && canRest(head: head)
+  }
+
+  /// The remote has deleted the topic. Records what it has lost, and rests unless that leaves something to send.
+  mutating func copyWasDeleted(epoch: UInt64, firstAvailable: Position?, head: Position, owed: Owed, nowMs: Int64)
+    -> [Action]
+  {
+    guard stage.isConnecting, epoch == self.epoch else { return [] }
+    let actions: [Action] =
+      [.closeStream(epoch: epoch)]
+      + resume(watermark: nil, firstAvailable: firstAvailable, trimmed: .earliest, head: head, owed: owed, nowMs: nowMs)
+    guard canRest(head: head) else { return actions + open(.replicate) }
+    (isCopyDeleted, remote.expectsCopy) = (true, remote.expectsCopy || !remote.wasIdle)
+    _ = becomeIdle(IdleReportSchedule())
+    return actions
+  }
+
   private func canRest(head: Position) -> Bool { inFlight.isEmpty && skipOrder == nil && acknowledged >= head }
 
   private mutating func becomeIdle(_ schedule: IdleReportSchedule) -> [Action] {
@@ -515,6 +536,7 @@ public struct ReplicatorState: Sendable {
 
   private mutating func open(_ purpose: ReplicatorStage.Purpose) -> [Action] {
     epoch += 1
+    isCopyDeleted = false
     stage = .connecting(purpose)
     return [.openStream(epoch: epoch)]
   }

@@ -81,6 +81,8 @@ struct Redactor: Sendable {
   private static func isSecret(_ name: String) -> Bool {
     guard !name.hasSuffix("path"), !name.hasSuffix("file") else { return false }
     return ["secret", "passw", "credential"].contains { name.contains($0) }
-      || ["key", "token", "parameters", "params", "authconf", "connectionstring"].contains { name.hasSuffix($0) }
+      || ["key", "token", "parameters", "params", "authconf", "factoryconfig", "connectionstring"].contains {
+        name.hasSuffix($0)
+      }
   }
 }

@@ -16,7 +16,7 @@ extension Finding {
     case members, etcd
 
     // Before a failover.
-    case schemas, rolledBack, clientLibrary
+    case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
     case clientAddress, credentials, application, openTransactions, noTransactions, crossNamespaceTransactions

@@ -21,6 +21,7 @@ struct FailoverChecks {
       case .topics(let facts): checkSubscriptions(facts, in: source)
       case .lastReport(let status): checkSubscriptions(lastReported: status, in: source)
       case .refusals(let clients, let grants): checkRefusals(clients: clients, grants: grants, in: source)
+      case .credentials(let refused): checkCredentials(refused, in: source)
       case .failure(let reason):
         add(
           unchecked, .incomplete, "failed to inspect \(source)", items: [reason],
@@ -128,6 +129,17 @@ struct FailoverChecks {
       .critical, .missingGrant, "\(target) would refuse clients that are connected to \(source)", items: clients,
       remedy: remedy)
     add(.warning, .missingGrant, "\(target) lacks grants that \(source) has", items: grants, remedy: remedy)
+  }
+
+  /// An operator's tool that is connected as a superuser must not keep the applications in a failing region.
+  private mutating func checkCredentials(_ refused: [String], in source: String) {
+    add(
+      situation.isUnattended ? .notice : isForced ? .warning : .critical, .refusedCredentials,
+      "\(target) would refuse the credentials of clients that are connected to \(source)", items: refused,
+      remedy:
+        "Use a role with grants, and `meridian replication enable --share-credentials`. For a functions worker or "
+        + "another superuser, list both regions' public keys in tokenPublicKey in both regions. That shares superusers: "
+        + "each region can then administer the other.")
   }
 
   /// - Parameter available: the regions that the target can replicate to, and itself.

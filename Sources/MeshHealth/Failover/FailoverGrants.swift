@@ -35,6 +35,24 @@ extension Readiness.Observation {
   }
 }
 
+extension FailoverFacts.Client {
+  package var permission: Permission? {
+    (try? TopicName(topic)).map { Permission(action == "produce" ? .produce : .consume, $0) }
+  }
+}
+
+extension CredentialForecast {
+  /// Sorted, and each once.
+  package func refusals(
+    of clients: [FailoverFacts.Client], _ access: AccessConfiguration, _ policies: NamespacePolicies
+  ) -> [String] {
+    let all: [String] = clients.compactMap { client in
+      client.permission.flatMap { refusal(of: client.role, with: client.credential, needing: $0, access, policies) }
+    }
+    return Set(all.map(Name.init)).sorted().map(\.text)
+  }
+}
+
 extension AccessConfiguration {
   /// The authorization settings in a broker's runtime configuration.
   package init(runtime settings: [String: String]) {

@@ -11,6 +11,8 @@ package struct Readiness: Sendable {
     case topics(FailoverFacts)
     /// The connected clients, and the grants, that the target would refuse.
     case refusals(clients: [String], grants: [String])
+    /// The connected roles whose credentials the target would refuse, with the reasons.
+    case credentials(refused: [String])
     /// The region does not answer.
     case lastReport(RegionStatus?)
     case failure(String)

@@ -1,4 +1,5 @@
 import Access
+import Bytes
 import Catalog
 import Failover
 import MeshHealth
@@ -16,6 +17,10 @@ enum CredentialCheck {
     for source in plan.sources {
       if let theirs = try await source.client.credentials(of: plan.namespace) {
         checks += compare(theirs, with: target, plan)
+        guard plan.survey.home.isActive(source.name), plan.facts[source.name] != nil else { continue }
+        let forecast: CredentialForecast = CredentialForecast(
+          from: theirs.offer.credentials, to: target.name, target.offer, shared: target.accepted.mapValues(\.all))
+        checks.append(try await checkRoles(of: source, forecast, plan))
       } else {
         checks.append(unknown("the credentials of \(source.name)", because: "it runs an earlier release", plan))
       }
@@ -39,29 +44,37 @@ enum CredentialCheck {
           .credentials, .warning, "\(target.name) does not accept all credentials of \(source.name)", items: refused,
           remedy: target.accepted[source.name] == nil ? remedy(plan) : ""))
     }
-    let needsSharing: Bool =
-      RegionCredentials(name: target.name, offer: target.offer).refusedKinds(of: source) != refused
-    if needsSharing, case let roles = ungranted(plan.facts[source.name]?.clients ?? [], plan), !roles.isEmpty {
-      findings.append(
-        plan.finding(
-          .credentials, .warning, "with credentials of \(source.name), connected clients lack grants in \(target.name)",
-          items: roles, remedy: "A shared credential is never a superuser or tenant admin. Use a role with grants."))
-    }
     return [.checked("the public keys and CAs of \(source.name)", findings)]
       + source.offer.credentials.unshared.filter { !refused.contains($0) }.map {
         unknown("the \($0) of \(source.name)", because: "they cannot be shared or compared", plan)
       }
   }
 
-  private static func ungranted(_ clients: [FailoverFacts.Client], _ plan: FailoverInspection) -> [String] {
+  private static func checkRoles(of source: FailoverRegion, _ forecast: CredentialForecast, _ plan: FailoverInspection)
+    async throws -> PlanCheck
+  {
     let access: AccessConfiguration = AccessConfiguration(runtime: plan.settings)
-    let refusals: [String] = clients.compactMap { client in
-      guard let permission = client.permission,
-        !access.wouldAllowGuest(client.role, permission, namespace: plan.policies)
-      else { return nil }
-      return "\(client.role) may not \(permission)"
+    let clients: [FailoverFacts.Client] = plan.facts[source.name]?.clients ?? []
+    var readiness: Readiness = Readiness(plan.namespace, to: plan.target.name, isForced: plan.isForced)
+    readiness.add(.credentials(refused: forecast.refusals(of: clients, access, plan.policies)), of: source.name)
+
+    let path: String = AdminPath.pulsar(["tenants", plan.namespace.tenant])
+    let here: TenantInfo = try await source.client.get(path)
+    let there: TenantInfo = try await plan.target.client.get(path)
+    let demoted: [String] = here.adminRoles.filter { role in
+      var credentials: [CredentialOrigin?] = clients.filter { Name($0.role) == Name(role) }.map(\.credential)
+      // A grant shows that the role belongs to an application, which may not be running.
+      if credentials.isEmpty, plan.policies.authPolicies?.namespaceAuth[role] != nil { credentials = [nil] }
+      let isAdmin: Bool = access.wouldAllow(
+        role, Permission(.administer, plan.namespace), tenant: there, namespace: plan.policies)
+      return credentials.contains { !isAdmin || forecast.standing(of: $0) != .own }
     }
-    return Set(refusals).sorted()
+    let warning: Finding = plan.finding(
+      .tenantAdmin, .warning, "these tenant admins of \(source.name) lose their admin rights in \(plan.target.name)",
+      items: demoted.sorted(),
+      remedy: "An application that creates topics when it starts would fail. Create its topics beforehand, or make its "
+        + "role a tenant admin in \(plan.target.name) and give it a token of that region.")
+    return .checked("the roles in use in \(source.name)", readiness.findings + (demoted.isEmpty ? [] : [warning]))
   }
 
   /// With `--as`, a real credential is tried in place of the comparison.
@@ -76,11 +89,5 @@ enum CredentialCheck {
     let regions: [String] = ([plan.target.name] + plan.sources.map(\.name) + plan.survey.unreachable.keys).sorted()
     return
       "Run: meridian replication enable \(plan.namespace) --regions \(regions.joined(separator: ",")) --share-credentials"
-  }
-}
-
-extension FailoverFacts.Client {
-  var permission: Permission? {
-    (try? TopicName(topic)).map { Permission(action == "produce" ? .produce : .consume, $0) }
   }
 }

@@ -68,7 +68,11 @@ package struct AutoFailoverOperation: MeshOperation {
       let remaining: [Finding] = failover.findings.filter {
         !course.replicatesSubscriptions || $0.code != .unreplicatedSubscription || $0.severity == .notice
       }
-      course.include(remaining, refusal: failover.refusal)
+      // Clients move only to the active region now. For a standby, this is a notice in health too.
+      let rated: [Finding] = remaining.map {
+        $0.code == .refusedCredentials && target != settings.active ? $0.rated(.notice) : $0
+      }
+      course.include(rated, refusal: failover.refusal)
       if let own = survey.states[target]?.address {
         course.compareAddresses(of: target, own: own, planned: failover.address)
       }

@@ -51,7 +51,7 @@ struct TopicUsage: Sendable {
     return max(min(state.lastUseMs, state.dormancy.sinceMs ?? .max), topic.writer.lastPublishMs)
   }
 
-  private var hasClients: Bool {
+  var hasClients: Bool {
     topic.producers.hasClients || topic.subscriptions.openingCount > 0
       || topic.subscriptions.values.contains { !$0.consumers.isEmpty }
   }

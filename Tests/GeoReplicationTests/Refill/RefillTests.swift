@@ -264,7 +264,7 @@ extension GeoMesh {
     try await GeoMesh.with(["us-eu"], relays: relays) { mesh in
       for name in mesh.names { try await publish(name, 3, in: name, mesh) }
       try await mesh["us"].broker.deleter.deleteTopic(topic, force: true)
-      await eventually { try await mesh["us"].broker.topics.existingTopic(topic).perform { !$0.inboundGaps.isEmpty } }
+      await eventually { await mesh.link(from: "eu", to: "us")?.gaps == 1 }
       try await mesh.refill("us", topic: topic)
       try await publish("new", 2, in: "us", mesh)
       try await mesh.rebuildHeld("eu")

@@ -87,11 +87,12 @@ import Testing
           source, try await pair.eu.broker.statistics.topicStats(topic, StatsOptions()).replication["us"]?.inboundGaps
         )
       }
+      await eventually { await pair.link(from: pair.us)?.gaps == 1 }
+      try await producer.send(3)
       await eventually {
         let (source, destination) = try await records()
         return source?.count == 1 && source == destination
       }
-      try await producer.send(3)
       await eventually { try await pair.eu.stored(topic).map(\.sequence) == [5, 6, 7] }
       let link = await pair.link(from: pair.us)
       #expect(link?.gaps == 1)

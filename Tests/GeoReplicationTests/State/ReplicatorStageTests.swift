@@ -75,6 +75,23 @@ import TopicLog
     #expect(state.topicIsMissing(epoch: 4, head: head) == nil, "a woken replicator creates the topic")
   }
 
+  @Test func aDeletedCopyIsAGapAndIsCreatedOnlyForEntries() {
+    var state = caughtUp()
+    _ = state.start()
+    #expect(state.owesNothing(to: 7, head: head) && !state.owesNothing(to: 7, head: entry(5).position))
+    #expect(!state.owesNothing(to: 8, head: head) && !state.owesNothing(to: nil, head: head))
+    var (relay, first) = (state, entry(0).position)
+    #expect(state.copyWasDeleted(epoch: 0, firstAvailable: first, head: head, owed: .backlog(.deleted), nowMs: 9) == [])
+    _ = state.copyWasDeleted(epoch: 1, firstAvailable: first, head: head, owed: .backlog(.deleted), nowMs: 9)
+    #expect(state.stage.isIdle && state.isCopyDeleted && state.remote.gaps.records.map(\.reason) == [.deleted])
+    _ = state.wake()
+    #expect(open(&state, watermark: nil) == [.reportGaps(epoch: 2)] && state.remote.gaps.count == 1)
+
+    let actions = relay.copyWasDeleted(
+      epoch: 1, firstAvailable: first, head: head, owed: .entries(after: first), nowMs: 9)
+    #expect(actions.last == .openStream(epoch: 2) && !relay.owesNothing(to: 7, head: head))
+  }
+
   @Test func pausesBetweenIdleReportsDouble() {
     var schedule = IdleReportSchedule()
     let due = (0...70).filter { schedule.advance(now: now + .seconds(Int64($0)), firstPause: .seconds(4)) }

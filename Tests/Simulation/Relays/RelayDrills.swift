@@ -147,6 +147,27 @@ struct RelayDrills {
     try far.operateAndWait("delete the topic") { try await $0.deleter.deleteTopic(RelayOperator.topic, force: true) }
     far.application = Application(far)
     try steps.expect(steps.publish(in: us), in: far)
+    try deleteIdleTopic()
+  }
+
+  /// The regions delete their copies one after the other, and no stream or relay brings one back.
+  private func deleteIdleTopic() throws {
+    let name: TopicName = try TopicName("\(RelayOperator.topic.namespace)/short-lived")
+    try us.operateAndWait("create an idle topic") { broker in
+      if try await !broker.catalog.exists(name) { try await broker.creator.createTopic(name) }
+    }
+    try steps.wait()
+    for region in mesh.regions {
+      try region.operateAndWait("delete the idle topic") { broker in
+        if try await broker.catalog.exists(name) { try await broker.deleter.deleteTopic(name, force: true) }
+      }
+      try steps.wait(.seconds(1))
+    }
+    for region in mesh.regions {
+      try region.operateAndWait("find the idle topic deleted") { broker in
+        if try await broker.catalog.exists(name) { throw Violation("\(name) has come back") }
+      }
+    }
   }
 
   // MARK: Restored regions

@@ -43,6 +43,20 @@ import Testing
     #expect(verdict.findings == [] && verdict.incompleteness == nil)
   }
 
+  @Test func refusedCredentialsStopOnlyAnOperatorsPlannedMove() throws {
+    func findings(isForced: Bool = false, isUnattended: Bool = false) throws -> [Finding] {
+      var readiness = Readiness(try NamespaceName("a/b"), to: "eu", isForced: isForced)
+      readiness.isUnattended = isUnattended
+      readiness.add(.credentials(refused: ["admin"]), of: "us")
+      return readiness.findings
+    }
+    let all = try findings() + findings(isForced: true) + findings(isUnattended: true)
+    #expect(all.map(\.severity) == [.critical, .warning, .notice])
+    var verdict = StandbyVerdict(of: "eu")
+    for _ in 0..<2 { verdict.take([all[2]], unchecked: []) }
+    #expect(verdict.findings.map(\.isProblem) == [false])
+  }
+
   @Test func aRegionLeavesOnlyForAStandbyThatCanServeWithoutIt() {
     func isFree(_ reason: MoveReason, _ change: (inout AutoFailoverState) -> Void = { _ in }) -> Bool {
       let policy = ElectionPolicy(regions: ["us", "eu"], witness: "ap", continuesAlone: true)

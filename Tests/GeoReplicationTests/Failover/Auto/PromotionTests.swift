@@ -44,6 +44,42 @@ import Testing
     }
   }
 
+  @Test(arguments: [false, true]) func aStandbyKeepsWhatTheActiveRegionRetains(isPartitioned: Bool) async throws {
+    try await withVoters { mesh in
+      let part = isPartitioned ? topic.partition(1) : topic
+      func delete(in name: String) async throws {
+        let deleter = mesh[name].broker.deleter
+        try await isPartitioned
+          ? deleter.deletePartitionedTopic(topic, force: true) : deleter.deleteTopic(topic, force: true)
+      }
+      if isPartitioned { try await mesh["us"].broker.creator.createPartitionedTopic(topic, partitions: 2) }
+      try await TestProducer("app", to: part, in: mesh["us"]).send(1)
+      try await pause(for: .seconds(2))
+      let retained = await #expect(throws: BrokerError.self) { try await delete(in: "eu") }
+      #expect(retained?.kind == .conflict && retained?.message.contains("us retains its messages") == true)
+      try await mesh.cut("us", "ap")
+      let unasked = await #expect(throws: BrokerError.self) { try await delete(in: "ap") }
+      #expect(unasked?.kind == .conflict && unasked?.message.contains("could not be asked") == true)
+      try await mesh.heal("us", "ap")
+      for name in ["us", "eu", "ap"] {
+        try await pause(for: .seconds(15))
+        #expect(try await mesh[name].stored(part).count == 1)
+        try await delete(in: name)
+      }
+      for region in mesh.regions { #expect(try await region.broker.catalog.listTopics(in: mesh.namespace) == []) }
+    }
+  }
+
+  @Test func theActiveRegionRestoresTheSubscriptionsThatAStandbyDeletes() async throws {
+    try await withVoters { mesh in
+      try await SubscriptionCopy(mesh["us"]).subscribe(at: .earliest)
+      let copy = try SubscriptionCopy(mesh["eu"])
+      await eventually { (try? await copy.backlog()) == [] }
+      try await mesh["eu"].broker.deleter.deleteTopic(copy.name, force: true)
+      await eventually { (try? await copy.backlog()) == [] }
+    }
+  }
+
   private func waitUntilServing(_ name: String, in mesh: GeoMesh) async {
     await eventually(within: .seconds(60)) { mesh[name].broker.leases.lease(of: mesh.namespace).isHeld }
   }
