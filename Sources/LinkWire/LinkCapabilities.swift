@@ -6,7 +6,7 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   public static let linkVersion: UInt32 = 2
   /// Every kind that this release can send, and all extensions of streams.
   public static let all = LinkCapabilities(LinkMessageKind.allCases.map(LinkCapabilities.init)).union([
-    streams, .transactions,
+    streams, .transactions, .resumedTransactions,
   ])
   /// A SEND may carry a run of entries. The extensions of streams are numbered from the highest bit down.
   package static let runs: LinkCapabilities = LinkCapabilities(rawValue: 1 << 63)
@@ -24,6 +24,8 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let epochStarts: LinkCapabilities = LinkCapabilities(rawValue: 1 << 57)
   /// The brokers send Go and Rust clients to their region's proxies, whichever hosts the client's URL lists.
   package static let routedLookups: LinkCapabilities = LinkCapabilities(rawValue: 1 << 55)
+  /// A transaction may get more messages after a drained failover. It is announced only with ``transactions``.
+  package static let resumedTransactions: LinkCapabilities = LinkCapabilities(rawValue: 1 << 56)
   /// The extensions of streams that every broker of this release accepts.
   package static let streams: LinkCapabilities = [
     .runs, .compression, .canary, .compactedViews, .finalWatermarks, .routedLookups, .epochStarts,

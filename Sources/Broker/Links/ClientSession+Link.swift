@@ -12,7 +12,9 @@ extension ClientSession {
     peer.incarnation = broker.configuration.incarnation
     peer.linkVersion = min(LinkCapabilities.linkVersion, other.linkVersion)
     var own: LinkCapabilities = broker.linkInbox.capabilities.union(.streams)
-    if broker.initialConfiguration.transactionCoordinatorEnabled { own.insert(.transactions) }
+    if broker.initialConfiguration.transactionCoordinatorEnabled {
+      own.formUnion([.transactions, .resumedTransactions])
+    }
     peer.capabilities = own.rawValue & other.capabilities
     return peer
   }

@@ -26,6 +26,7 @@ struct CoordinatorLink: Sendable {
   private static let maximumBytes: Int = 4 << 20
   /// Less than a link waits for a reply, so that a slow answer does not look like a broken path.
   private static let answerTime: TimeAmount = .seconds(10)
+  private static let withholdingTime: TimeAmount = .seconds(5)
   private static let timeout: TimeAmount = .seconds(20)
   private static let longestDelivery: TimeAmount = .seconds(600)
 
@@ -121,12 +122,37 @@ struct CoordinatorLink: Sendable {
         answer = try await withTimeout(Self.answerTime, on: loop) {
           try await broker.transactions.submit(.question(question: question), to: coordinator).require(\.answer)
         }
+        answer = await withholdingCommits(in: answer, to: question, from: sender.region)
       } catch let refusal as TransactionError {
         answer = .refused(refusal)
       } catch {
         answer = .unavailable(reason: "\(error)")
       }
       return try Self.message(answer, coordinator, in: namespace)
+    }
+  }
+
+  /// A coordinator that would not wait for the messages of a resumed transaction learns of the commit only after them.
+  /// It can run during a rolling upgrade or after a rollback.
+  private func withholdingCommits(in answer: RegionAnswer, to question: RegionQuestion, from region: String) async
+    -> RegionAnswer
+  {
+    func isCommit(_ status: RegionAnswer.Status) -> Bool {
+      if case .ended(.committed, _, isVerdict: true) = status { true } else { false }
+    }
+    guard question.awaitsResumedMessages != true, case .status(_, .judge) = question.body,
+      case .statuses(let statuses) = answer, statuses.contains(where: isCommit),
+      broker.resolver.transactionStanding(of: question.namespace).entry == .drained
+    else { return answer }
+    do {
+      _ = try await withTimeout(Self.withholdingTime, on: broker.context.group.any()) {
+        try await Self.awaitDelivery {
+          try await delivery(of: question.namespace, to: region, beforeMs: $0 ?? WallClock.nowMs())
+        }
+      }
+      return answer
+    } catch {
+      return .statuses(statuses.map { isCommit($0) ? .pending : $0 })
     }
   }
 

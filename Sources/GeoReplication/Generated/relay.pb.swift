@@ -218,6 +218,7 @@ struct CodedMarks: Message {
   var supportsTransactions: Bool = false
   /// As meridian_vouch in CommandSendReceipt, for all the watermarks.
   var vouch: UInt32 = 0
+  var resumesTransactions: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _region: Boxed<CodedOrigin>?
@@ -232,6 +233,7 @@ struct CodedMarks: Message {
       case 42: try reader.message(&self.limits)
       case 48: self.supportsTransactions = try reader.bool()
       case 56: self.vouch = try reader.uint32()
+      case 64: self.resumesTransactions = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -240,6 +242,7 @@ struct CodedMarks: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.resumesTransactions { writer.bool(64, self.resumesTransactions) }
     if self.vouch != 0 { writer.uint32(56, self.vouch) }
     if self.supportsTransactions { writer.bool(48, self.supportsTransactions) }
     for value in self.limits.reversed() { writer.message(42, value) }

@@ -21,6 +21,7 @@ extension LinkHandshake {
       (.runs, "runs"), (.compression, "compression"), (.canary, "canary"), (.compactedViews, "compactedViews"),
       (.transactions, "transactions"), (.finalWatermarks, "finalWatermarks"), (.routedLookups, "routedLookups"),
       (.epochStarts, "epochStarts"),
+      (.resumedTransactions, "resumedTransactions"),
     ]
     return streams.filter { capabilities.contains($0.0) }.map(\.1)
       + LinkMessageKind.allCases.filter(capabilities.supports).map { "\($0)" }

@@ -50,6 +50,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   private(set) var vouch: Vouch = .withheld
   /// Whether the remote accepts entries with the IDs of their transactions.
   let carriesTransactions: Bool
+  let carriesResumeRecords: Bool
   private let hasElections: Bool
   private weak var source: (any OutboundSource)?
   private let resume: @Sendable () -> Void
@@ -89,6 +90,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     }
     hasElections = connection.linkCapabilities.supports(.election)
     carriesTransactions = connection.linkCapabilities.contains(.transactions)
+    carriesResumeRecords = connection.linkCapabilities.contains(.resumedTransactions)
     writer.onRoom = resume
     connection.register(self, id: writer.producerID)
   }

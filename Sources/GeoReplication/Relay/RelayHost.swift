@@ -204,7 +204,9 @@ final class RelayHost: TopicRelay, OwingSender, @unchecked Sendable {
     }
     lanes.update(rules, table, now: now) { [weak self] in self?.hurry($0) }
     var own: RegionMarks = RegionMarks(region: rules.local)
-    if topic.configuration.transactionCoordinatorEnabled { (own.hasTransactions, own.vouch) = (true, topic.vouch) }
+    if topic.configuration.transactionCoordinatorEnabled {
+      (own.hasTransactions, own.resumesTransactions, own.vouch) = (true, true, topic.vouch)
+    }
     let gaps: [String: ReplicationGaps] = topic.inboundGaps
     for origin in topic.watermarks.keys where !origin.isPulsar {
       own.marks[origin] = RegionMarks.Mark(

@@ -54,7 +54,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   private var transactionRule: TransactionRule {
     TransactionRule(
       peer: stream?.carriesTransactions != false ? .capable : hasSentParts ? .lapsed : .incapable,
-      historyThrough: state.permit.history
+      historyThrough: state.permit.history, peerResumes: stream?.carriesResumeRecords != false
     ).following(topic.refillOrder, to: route.destination)
   }
 

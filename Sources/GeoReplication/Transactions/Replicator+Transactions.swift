@@ -15,6 +15,14 @@ extension Replicator: TransactionCarrier {
     return relay?.table.marks[link.remote]?.hasTransactions
   }
 
+  var peerResumesTransactions: Bool? {
+    if let stream { return stream.carriesResumeRecords }
+    if !following.isIndirect, let channel = link.lastChannel {
+      return channel.capabilities.contains(.resumedTransactions)
+    }
+    return relay?.table.marks[link.remote]?.resumesTransactions
+  }
+
   /// The end of the region's history. What a relay on its only path lacks, the region cannot get either.
   var transactionHistory: Position {
     let own: Position = transactions?.sent.historyThrough ?? .earliest
@@ -35,6 +43,7 @@ extension Replicator: TransactionCarrier {
   var transactionRule: TransactionRule {
     var rule: TransactionRule = sender.sent.rule(isCapable: peerHasTransactions != false)
     rule.historyThrough = transactionHistory
+    rule.peerResumes = peerResumesTransactions != false
     return rule.following(topic.refillOrder, to: link.remote)
   }
 

@@ -11,13 +11,14 @@ struct TransactionRule: Sendable, Equatable {
     /// In the log of its origin.
     var position: Position
     var isAtomic: Bool
-    /// A begin, an intent or a marker.
+    /// A begin, a resume record, an intent or a marker.
     var isRecord: Bool
     var isVoid: Bool = false
     /// Whether it was read from the compacted view.
     var isInView: Bool = false
     /// Whether this region wrote it more than ``TransactionRule/oldAfterMs`` ago.
     var isOld: Bool = false
+    var isResume: Bool = false
   }
 
   enum Peer: Sendable {
@@ -42,6 +43,8 @@ struct TransactionRule: Sendable, Equatable {
   var peer: Peer
   /// The entries up to here are history. The other parts of their transactions may have been trimmed long ago.
   var historyThrough: Position = .earliest
+  /// False for an earlier release, which a region can return to after a resume record was written.
+  var peerResumes: Bool = true
   /// A refill's verdicts, which take precedence over the sender's outcomes.
   private(set) var void: TransactionRanges?
   private(set) var committed: TransactionRanges?
@@ -57,7 +60,7 @@ struct TransactionRule: Sendable, Equatable {
   func treatment(of entry: Entry, _ disposition: @autoclosure () -> TransactionDisposition) -> Treatment {
     if entry.isAtomic, !entry.isInView, entry.position > historyThrough {
       if peer == .capable, entry.isOld, !entry.isRecord, case .hidden = disposition() { return .skip }
-      if peer == .capable { return .sendWithID }
+      if peer == .capable { return entry.isResume && !peerResumes ? .skip : .sendWithID }
       if peer == .lapsed { return .waitForPeer }
     }
     guard !entry.isRecord else { return .skip }
@@ -81,6 +84,7 @@ extension TransactionRule.Entry {
     self.init(
       id: id, position: position, isAtomic: broker.isAtomic || broker.origin != nil,
       isRecord: metadata.markerType != nil, isVoid: broker.isVoid, isInView: isInView)
+    isResume = isRecord && TransactionRecord.isResume(metadata)
   }
 }
 

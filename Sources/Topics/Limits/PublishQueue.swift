@@ -26,6 +26,7 @@ struct PublishQueue {
 
   var isEmpty: Bool { runs.isEmpty }
   var waitingSince: NIODeadline? { runs.first?.since }
+  var firstRun: PublishRun? { runs.first?.run }
 
   func hasEntries(of id: TransactionID) -> Bool { runs.contains { $0.run.isPart(of: id) } }
 

@@ -5,9 +5,9 @@ import Queues
 import Subscriptions
 import TopicLog
 
-/// Keeps the entries of one topic that wait for its publish rate, its lag objective or their turn in the ``StorageQueue``.
-/// Each producer has a queue, and the producers take turns. Entries wait before deduplication, so the topic's rules and fence
-/// apply when they leave.
+/// Keeps the entries of one topic that wait for its publish rate, its lag objective, a resume record or their turn in the
+/// ``StorageQueue``. Each producer has a queue, and the producers take turns. Entries wait before deduplication, so the
+/// topic's rules and fence apply when they leave.
 ///
 /// A full queue pauses its connection. If that would delay others for long, the queue discards instead, and has the producer
 /// reconnect and resend. Confined to the topic's loop.
@@ -127,7 +127,7 @@ final class PublishThrottle: @unchecked Sendable {
   // MARK: Waiting
 
   private func takeAll(of run: PublishRun, in topic: LoadedTopic) -> Bool {
-    guard pacing.allowance(in: topic) >= run.byteCount else { return false }
+    guard pacing.allowance(in: topic) >= run.byteCount, !Self.awaitsResume(run, in: topic) else { return false }
     if !limit.isUnlimited {
       var after: RateLimit = limit
       after.take(messages: run.messages, bytes: run.byteCount, now: .now())
@@ -136,6 +136,17 @@ final class PublishThrottle: @unchecked Sendable {
     }
     pacing.admitted(run.byteCount)
     return true
+  }
+
+  private static func awaitsResume(_ run: PublishRun, in loaded: LoadedTopic) -> Bool {
+    guard !run.transactions.isEmpty, case .persistent(let topic) = loaded else { return false }
+    return TransactionResumption(topic).holds(run)
+  }
+
+  private static func awaitsResume(_ waiter: Waiter, now: NIODeadline) -> Bool {
+    guard waiter.producer.work == .publish, let run = waiter.queue.firstRun, let since = waiter.queue.waitingSince
+    else { return false }
+    return awaitsResume(run, in: waiter.topic) && now - since < TransactionResumption.timeout
   }
 
   private func take(_ run: PublishRun, from producer: TopicProducer, to topic: LoadedTopic) -> Waiter {
@@ -243,7 +254,7 @@ final class PublishThrottle: @unchecked Sendable {
     from waiter: Waiter, turn: Int, allowance: Int, within limit: inout RateLimit, now: NIODeadline
   ) -> Int {
     var bytes: Int = 0
-    while bytes < min(turn - turn / 4, allowance),
+    while bytes < min(turn - turn / 4, allowance), !awaitsResume(waiter, now: now),
       let run = waiter.queue.next(within: &limit, bytes: allowance - bytes, now: now)
     {
       waiter.admitted.append(run)

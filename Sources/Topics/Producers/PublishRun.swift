@@ -63,7 +63,7 @@ package struct PublishRun: Sendable {
   private var origins: [OriginStamp] = []
   private var steps: [OriginStep] = []
   private var faults: [Fault] = []
-  private var transactions: [TransactionID] = []
+  private(set) var transactions: [TransactionID] = []
   /// Bytes of all bodies, as the topic counts them when it answers.
   package private(set) var byteCount = 0
   /// Messages in all entries.

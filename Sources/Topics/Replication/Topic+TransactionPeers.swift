@@ -6,6 +6,7 @@ import TopicLog
 package protocol TransactionCarrier: AnyObject {
   /// Nil while it is not known.
   var peerHasTransactions: Bool? { get }
+  var peerResumesTransactions: Bool? { get }
 }
 
 /// What transactions and replication must know of each other. On the topic's loop, unless stated otherwise.
@@ -17,6 +18,11 @@ extension Topic {
   /// False only if the region is known not to support transactions.
   package func peerHasTransactions(_ region: String) -> Bool {
     (replicators.running[region] as? any TransactionCarrier)?.peerHasTransactions != false
+  }
+
+  /// Nil while it is not known.
+  func peerResumesTransactions(_ region: String) -> Bool? {
+    (replicators.running[region] as? any TransactionCarrier)?.peerResumesTransactions
   }
 
   /// Why the topic's replication cannot keep the promise of a new transaction, with the remedy; nil if it can.

@@ -116,8 +116,9 @@ final class OrderQueue: @unchecked Sendable {
         completion(reply)
         return nil
       }
-      switch desk.gate.decide(order, desk.buffer, standing, refusal: topic.transactionRefusal) {
-      case .store(.begin, _) where topic.inboundRefill?.holdsProducers == true:
+      let isHeld: Bool = topic.inboundRefill?.holdsProducers == true
+      switch desk.gate.decide(order, desk.buffer, standing, refusal: { Self.refusal(of: order, isAtomic: $0, topic) }) {
+      case .store(.begin, _) where isHeld, .store(.resume, _) where isHeld:
         // A record is a local entry too, and the region's history cannot be restored after one.
         completion(.retry(reason: "a refill holds the topic's producers"))
       case .store(let record, let isAtomic): return (order.id, record, isAtomic)
@@ -142,6 +143,11 @@ final class OrderQueue: @unchecked Sendable {
       }
     }
     return nil
+  }
+
+  private static func refusal(of order: ParticipantOrder, isAtomic: Bool, _ topic: Topic) -> String? {
+    guard case .resume = order else { return topic.transactionRefusal(isAtomic: isAtomic) }
+    return TransactionResumption(topic).verdict(on: order.id)?.reason
   }
 
   private static func lackOfQuorum(in topic: Topic) -> ParticipantReply {

@@ -9,10 +9,14 @@ import Transactions
 final class PartReporter: @unchecked Sendable {
   /// Reports can be lost, so they are repeated.
   private static let intervalMs: Int64 = 2000
+  private static let resumeInterval: TimeAmount = .milliseconds(100)
 
   private var changed: Set<TransactionID> = []
   /// Parts whose last report said that they wait for inputs.
   private var waiting: Set<TransactionID> = []
+  /// When a message of each part last asked for a resume record, and the parts whose next report says so.
+  private var resumeTimes: [TransactionID: NIODeadline] = [:]
+  private var resuming: Set<TransactionID> = []
   private var mayHaveInputs: Bool = false
   private var isScheduled: Bool = false
   private var timer: Scheduled<Void>?
@@ -23,8 +27,17 @@ final class PartReporter: @unchecked Sendable {
     schedule(topic)
   }
 
+  /// Is called for as long as a message waits, because the coordinator ignores requests that precede the adoption.
+  func requestResume(of id: TransactionID, _ topic: Topic) {
+    if let last: NIODeadline = resumeTimes[id], .now() - last < Self.resumeInterval { return }
+    resumeTimes[id] = .now()
+    resuming.insert(id)
+    report(id, of: topic)
+  }
+
   /// A transaction has ended, which others may have waited for.
   func ended(_ id: TransactionID, in topic: Topic) {
+    resumeTimes[id] = nil
     guard !waiting.isEmpty else { return }
     waiting.remove(id)
     mayHaveInputs = true
@@ -59,7 +72,9 @@ final class PartReporter: @unchecked Sendable {
   private func send(_ topic: Topic) {
     guard topic.state != .closed, let desk: TransactionDesk = topic.transactionDesk else { return }
     if exchange(&mayHaveInputs, with: false) { changed.formUnion(waiting.filter { !desk.buffer.awaitsInputs($0) }) }
-    let parts: [TransactionPart] = Self.parts(exchange(&changed, with: []), of: topic)
+    var parts: [TransactionPart] = Self.parts(exchange(&changed, with: []), of: topic)
+    for index in parts.indices where resuming.contains(parts[index].id) { parts[index].awaitsResume = true }
+    resuming = []
     for part in parts { if part.awaitsInputs { waiting.insert(part.id) } else { waiting.remove(part.id) } }
     guard !parts.isEmpty, let reporter = topic.services.transactionReporter.withLockedValue({ $0 }) else { return }
     reporter.report(parts)
@@ -87,7 +102,7 @@ final class PartReporter: @unchecked Sendable {
         if open.entries < marker.record.entries {
           gaps = gaps ?? topic.inboundGaps
           // Without a gap, the others are on their way, or have come as history.
-          part.contents = hasGap(open, marker, gaps?[part.region]?.records ?? []) ? .broken : .awaited
+          part.contents = hasGap(open, of: part.region, marker, gaps ?? [:]) ? .broken : .awaited
         }
       }
       if open.hasVoidInputs { part.contents = .broken }
@@ -95,12 +110,18 @@ final class PartReporter: @unchecked Sendable {
     }
   }
 
-  private static func hasGap(_ part: OpenPart, _ marker: OpenPart.Marker, _ gaps: [ReplicationGap]) -> Bool {
+  private static func hasGap(
+    _ part: OpenPart, of origin: String, _ marker: OpenPart.Marker, _ gaps: [String: ReplicationGaps]
+  ) -> Bool {
     // The positions of an earlier incarnation's gaps say nothing.
     let sinceMs: Int64 = (part.begin?.openedAtMs ?? part.first.storedAtMs) - TransactionLimits.clockSkewMs
-    return gaps.contains {
-      $0.recordedAtMs >= sinceMs
-        && Position(ledgerID: $0.throughLedgerId, entryID: $0.throughEntryId) >= marker.record.first
+    // Any region may have resumed it, and the gap may have swallowed the resume record too.
+    let mayBeResumed: Bool = marker.epoch > part.epoch && part.intents.isEmpty
+    return gaps.contains { region, gaps in
+      gaps.records.contains {
+        let through: Position = Position(ledgerID: $0.throughLedgerId, entryID: $0.throughEntryId)
+        return $0.recordedAtMs >= sinceMs && (region == origin ? through >= marker.record.first : mayBeResumed)
+      }
     }
   }
 }

@@ -31,7 +31,10 @@ package struct TopicTransactions: Sendable {
   var hasWork: Bool { hasUndecided || topic.transactionDesk.map { $0.buffer.hasWork || !$0.orders.isEmpty } == true }
 
   /// Whether this region's clients have a transaction open here.
-  var hasLocalUndecided: Bool { topic.transactionDesk?.buffer.open.values.contains { $0.origin == nil } ?? false }
+  var hasLocalUndecided: Bool {
+    guard let desk: TransactionDesk = topic.transactionDesk else { return false }
+    return desk.buffer.open.contains { $1.origin == nil || desk.gate.isResumed($0, in: epoch) }
+  }
 
   /// The undecided transactions, by ID.
   package var parts: [TransactionPart] {
@@ -73,13 +76,22 @@ package struct TopicTransactions: Sendable {
   /// Throws ``TransactionError`` or ``BrokerError`` unless the transaction may acknowledge messages of this topic.
   package func admit(intentOf id: TransactionID, role: String) throws -> TransactionRecord.Begin {
     try topic.requireOpen()
-    return try admit(to: id, role: role, adding: 0, nowMs: WallClock.nowMs())
+    return try admit(to: id, role: role, adding: 0, isMessage: false, nowMs: WallClock.nowMs())
   }
 
-  func admit(to id: TransactionID, role: String, adding bytes: Int?, nowMs: Int64) throws -> TransactionRecord.Begin {
+  func admit(to id: TransactionID, role: String, adding bytes: Int?, isMessage: Bool, nowMs: Int64) throws
+    -> TransactionRecord.Begin
+  {
     // A refusal must not cost the topic a desk.
     let desk: TransactionDesk = topic.transactionDesk ?? TransactionDesk()
-    return try desk.gate.admit(to: id, role: role, adding: bytes, desk.buffer, standing(nowMs: nowMs))
+    do {
+      return try desk.gate.admit(
+        to: id, role: role, adding: bytes, isMessage: isMessage, desk.buffer, standing(nowMs: nowMs))
+    } catch {
+      // That error has the cause.
+      if isMessage { try TransactionResumption(topic).require(id) }
+      throw error
+    }
   }
 
   /// Follows the admission of a client's entry.

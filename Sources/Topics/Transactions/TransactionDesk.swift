@@ -64,6 +64,8 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
   func enter(_ epoch: Int, _ topic: Topic) {
     guard epoch != entered?.epoch else { return }
     entered = (epoch, pushes, false)
+    // Messages wait there for a resume record.
+    if buffer.open.values.contains(where: { $0.isAtomic && $0.epoch < epoch }) { _ = topic.producers.makeThrottle() }
     reportIfEntered(topic)
   }
 
@@ -75,6 +77,8 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
     entered?.isReported = true
     for id in buffer.open.keys { reporter.report(id, of: topic) }
   }
+
+  func requestResume(of id: TransactionID, _ topic: Topic) { reporter.requestResume(of: id, topic) }
 
   // MARK: Entries
 
@@ -94,6 +98,9 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
     returned(entry)
     let known: Int = effects.count
     buffer.store(entry, at: position, effects: &effects)
+    if case .record(.resume) = entry.content, entry.origin == nil, buffer.open[entry.id] != nil {
+      gate.resume(entry.id, in: entry.epoch)
+    }
     audit.note(effects[known...])
   }
 
@@ -144,7 +151,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
         case .aborted: counters.aborts += 1
         case .void: counters.voids += 1
         }
-        gate.forgetReach(of: id)
+        gate.forget(id)
         tell(id, outcome, part.intents, topic)
         // The listeners wake dispatchers and replicators.
         topic.log.visibilityChanged()

@@ -64,7 +64,7 @@ struct TransactionalAdmission: Sendable {
     do {
       let begin: TransactionRecord.Begin = try topic.transactions.admit(
         to: id, role: producer.spec.role, adding: topic.sharedPolicies.value.isDeduplicationEnabled ? 0 : nil,
-        nowMs: nowMs)
+        isMessage: true, nowMs: nowMs)
       try topic.transactions.requireReach(of: id, within: producer.spec.sharedNamespaces?.withLockedValue { $0 })
       guard !begin.isAtomic || !send.hasReplicateTo else {
         throw TransactionError(

@@ -44,7 +44,7 @@ package struct TransactionTrail: Sendable {
     if place == .orphaned { part.isOrphaned = true } else { part.isListed = true }
     lastStoredAtMs = max(lastStoredAtMs, entry.storedAtMs)
     switch entry.record {
-    case .begin(let begin)?: openedAtMs = begin.openedAtMs
+    case .begin(let begin)?, .resume(let begin)?: openedAtMs = begin.openedAtMs
     case .marker(let marker)? where entry.isLocal && marker.outcome == .committed:
       (part.hasCommit, isImmediate) = (true, isImmediate || marker.isImmediate)
       if entry.storedAtMs < commit?.atMs ?? .max { commit = (entry.storedAtMs, entry.epoch) }

@@ -7,6 +7,9 @@ package enum ParticipantOrder: Codable, Hashable, Sendable {
   case enrol(
     TransactionID, role: String, openedAtMs: Int64, deadlineMs: Int64, epoch: Int, isAtomic: Bool,
     reach: TransactionReach? = nil)
+  /// Stores a resume record, after which an adopted transaction accepts messages in this epoch. It only answers
+  /// ``TransactionPart/awaitsResume``, so a broker of an earlier release does not get it.
+  case resume(TransactionID, epoch: Int)
   /// Stores the marker, unless the topic has one of this epoch.
   case mark(TransactionID, TransactionOutcome, epoch: Int, isImmediate: Bool, participants: [String: Int])
   /// Applies an outcome that the coordinator has stored, without an entry in the log.
@@ -14,7 +17,7 @@ package enum ParticipantOrder: Codable, Hashable, Sendable {
 
   package var id: TransactionID {
     switch self {
-    case .enrol(let id, _, _, _, _, _, _), .mark(let id, _, _, _, _), .resolve(let id, _): id
+    case .enrol(let id, _, _, _, _, _, _), .mark(let id, _, _, _, _), .resolve(let id, _), .resume(let id, _): id
     }
   }
 }

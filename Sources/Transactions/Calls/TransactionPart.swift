@@ -19,7 +19,7 @@ package struct TransactionPart: Codable, Hashable, Sendable {
   /// Whether the topic has all the entries that precede the marker.
   package enum Contents: String, Codable, Sendable {
     case whole
-    /// Entries of an earlier region may still arrive.
+    /// Entries of another region may still arrive.
     case awaited
     /// A gap has swallowed an entry, or the transaction acknowledges a message of a void one.
     case broken
@@ -49,6 +49,8 @@ package struct TransactionPart: Codable, Hashable, Sendable {
   package var destinations: [String] = []
   /// True if the topic was loaded after the enrolment, and needs it again to learn the ``TransactionReach``.
   package var lacksReach: Bool?
+  /// True if a message waits for ``ParticipantOrder/resume(_:epoch:)``.
+  package var awaitsResume: Bool?
 
   package init(id: TransactionID, topic: TopicName, region: String, epoch: Int, isLocal: Bool) {
     (self.id, self.topic, self.region, self.epoch, self.isLocal) = (id, topic, region, epoch, isLocal)

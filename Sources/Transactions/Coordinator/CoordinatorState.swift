@@ -122,6 +122,9 @@ package struct CoordinatorState: Sendable {
     let isJudged: Bool = part.begin?.isAtomic != false && !standing.leavesAlone(epoch: part.epoch, of: part.region)
     if isJudged {
       replicas.record(part, isSurveyed: isSurveyed, nowMs: moment.nowMs, in: &journal)
+      if part.awaitsResume == true, let order = own[key]?.resumption(of: part, at: moment) {
+        journal.emit(.order(part.topic, order), for: part.id)
+      }
     } else if own.mayGovern(key) {
       if part.lacksReach == true, let order = own[TransactionKey(part.id)]?.reminder(for: part.topic) {
         journal.emit(.order(part.topic, order))

@@ -7,10 +7,16 @@ extension TransactionRecord {
   private static let version: Int = 1
   /// The `producer_name` of every record.
   package static let producerName: String = "meridian.txn"
+  /// A resume record is a begin with this sequence ID. Release 0.3.0 cannot read new kinds, but ignores a second begin.
+  private static let resumeSequenceID: UInt64 = 1
+
+  package static func isResume(_ metadata: MessageMetadataView) -> Bool {
+    metadata.markerType == TransactionMarkerType.begin.rawValue && metadata.facts.sequenceID == resumeSequenceID
+  }
 
   package var markerType: TransactionMarkerType {
     switch self {
-    case .begin: .begin
+    case .begin, .resume: .begin
     case .intent: .intent
     case .marker(let marker): marker.outcome == .committed ? .commit : .abort
     }
@@ -27,7 +33,7 @@ extension TransactionRecord {
     var writer: VarintWriter = VarintWriter()
     writer.count(Self.version)
     switch self {
-    case .begin(let begin): begin.write(to: &writer)
+    case .begin(let begin), .resume(let begin): begin.write(to: &writer)
     case .intent(let intent): intent.write(to: &writer)
     case .marker(let marker): marker.write(to: &writer)
     }
@@ -35,17 +41,19 @@ extension TransactionRecord {
     var metadata: MessageMetadata = MessageMetadata(
       producerName: Self.producerName, sequenceID: 0, publishTimeMs: publishTimeMs)
     metadata.markerType = markerType.rawValue
+    if case .resume = self { metadata.sequenceID = Self.resumeSequenceID }
     EntryEncoder.encode(metadata, payload: payload, into: &buffer)
     buffer.writeImmutableBuffer(payload)
   }
 
   /// Nil if the payload is damaged, or is of a kind or a version that this release does not know.
-  package init?(decoding payload: ByteBuffer, markerType: Int32) {
+  package init?(decoding payload: ByteBuffer, markerType: Int32, isResume: Bool = false) {
     guard let type = TransactionMarkerType(rawValue: markerType) else { return nil }
     var reader: VarintReader = VarintReader(Array(payload.readableBytesView))
     do {
       guard try reader.count() == Self.version else { return nil }
       switch type {
+      case .begin where isResume: self = .resume(try Begin(from: &reader))
       case .begin: self = .begin(try Begin(from: &reader))
       case .intent: self = .intent(try Intent(from: &reader))
       case .commit, .abort: self = .marker(try Marker(from: &reader))

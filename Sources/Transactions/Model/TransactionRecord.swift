@@ -63,6 +63,8 @@ package enum TransactionRecord: Hashable, Sendable {
   }
 
   case begin(Begin)
+  /// Precedes the messages that an adopted transaction gets in a later epoch. It repeats the begin.
+  case resume(Begin)
   case intent(Intent)
   case marker(Marker)
 }

@@ -375,3 +375,83 @@ private struct Log {
     #expect(waits == [false, true, true, false, false])
   }
 }
+
+@Suite(.oneCore) struct ResumedPartTests {
+  private let eu = OriginKey(region: "eu", incarnation: 6)
+  private let terms = TransactionRecord.Begin(
+    role: "app", openedAtMs: 1, deadlineMs: 100, isAtomic: true, isSynchronous: false)
+
+  private func adopted() -> Log {
+    var log = Log()
+    log.store(1, begin(atomic: true), from: us, epoch: 1)
+    log.store(1, .messages(1), from: us, epoch: 1)
+    return log
+  }
+
+  @Test func aResumeRecordIsABeginToEarlierReleases() throws {
+    for record in [TransactionRecord.resume(terms), .begin(terms)] {
+      let header = try EntryHeader.parse(record.entry(publishTimeMs: 1))
+      #expect(TransactionEntry.Content(header) == .record(record))
+      #expect(TransactionRecord(decoding: header.payload, markerType: record.markerType.rawValue) == .begin(terms))
+    }
+  }
+
+  @Test func aResumeRecordAdmitsOnlyMessagesOnTheSameTermsInItsEpoch() {
+    var gate = TransactionGate()
+    let log = adopted()
+    func isAdmitted(role: String = "app", isMessage: Bool = true, epoch: Int = 2, nowMs: Int64 = 0) -> Bool {
+      let standing = TransactionGate.Standing(epoch: epoch, hasActiveRegion: true, nowMs: nowMs)
+      return (try? gate.admit(to: id(1), role: role, adding: nil, isMessage: isMessage, log.buffer, standing)) != nil
+    }
+    func step(epoch: Int = 2, refusal: String? = nil) -> TransactionGate.Step {
+      gate.decide(.resume(id(1), epoch: 2), log.buffer, .init(epoch: epoch, hasActiveRegion: true)) { _ in refusal }
+    }
+    #expect(!isAdmitted())
+    #expect(step(epoch: 3) == .reply(.superseded(epoch: 3)))
+    #expect(step(refusal: "no") == .reply(.retry(reason: "no")))
+    #expect(step() == .store(.resume(terms), isAtomic: true))
+    gate.resume(id(1), in: 2)
+    #expect(isAdmitted() && step() == .reply(.applied))
+    #expect(!isAdmitted(role: "other") && !isAdmitted(isMessage: false))
+    #expect(!isAdmitted(epoch: 3) && !isAdmitted(nowMs: 100))
+  }
+
+  @Test func theRulesNeedADrainAndEveryRegion() {
+    func verdict(undrained: Int = 1, peer: Bool? = true, after content: TransactionEntry.Content = .messages(1))
+      -> ResumeRules.Verdict?
+    {
+      var log = adopted()
+      log.store(1, content, from: us, epoch: 1)
+      return log.buffer.open[id(1)].map(ResumeRules(lastUndrainedEpoch: undrained, peers: [("us", peer)]).verdict)
+    }
+    #expect(verdict() == .allowed)
+    #expect(verdict(undrained: 2) == .refused(reason: "a failover was forced or automatic"))
+    #expect(verdict(peer: false) == .refused(reason: "region us runs an earlier release"))
+    #expect(verdict(peer: nil) == .unknown(reason: "region us has not answered"))
+    #expect(verdict(after: intent(at(0))) == .refused(reason: "it has acknowledgements"))
+    #expect(verdict(after: marker(.committed)) == .refused(reason: "it has ended"))
+  }
+
+  @Test func resumedMessagesMayOvertakeTheBegin() {
+    var log = Log()
+    log.store(1, .record(.resume(terms)), from: eu, epoch: 2)
+    let first = log.store(1, .messages(1), from: eu, epoch: 2)
+    #expect(log.buffer.open[id(1)]?.begin == nil)
+    log.store(1, begin(atomic: true), from: us, epoch: 1)
+    log.store(1, .messages(1), from: us, epoch: 1)
+    let part = log.buffer.open[id(1)]
+    #expect(part?.origin == us && part?.epoch == 1 && part?.entries == 2)
+    #expect(log.buffer.firstUndecided == first)
+    #expect(TransactionBuffer(decoding: log.buffer.encode()) == log.buffer)
+  }
+
+  @Test(arguments: [false, true]) func aVoidTransactionSpoilsItsConsumersInTheRegionThatCommittedIt(isJudge: Bool) {
+    var log = adopted()
+    log.store(2, intent(at(0)), from: eu, epoch: 2)
+    log.store(1, marker(.committed), from: eu, epoch: 2)
+    log.store(3, intent(at(9)), from: eu, epoch: 2)
+    #expect(log.buffer.awaitsInputs(id(3)))
+    if isJudge { log.store(1, marker(.void), epoch: 3, atomic: true) } else { log.resolve(1, .void) }
+    #expect([2, 3].map { log.buffer.open[id($0)]?.hasVoidInputs } == [false, true])
+  }
+}

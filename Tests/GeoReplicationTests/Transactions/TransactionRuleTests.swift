@@ -29,6 +29,15 @@ extension SentTransactions {
 }
 
 @Suite(.oneCore) struct TransactionRuleTests {
+  @Test func onlyRegionsThatSupportThemGetResumeRecords() {
+    var resume = entry(1, isRecord: true)
+    resume.isResume = true
+    let (current, earlier) = (TransactionRule(peer: .capable), TransactionRule(peer: .capable, peerResumes: false))
+    #expect(current.treatment(of: resume, .undecided(isAtomic: true)) == .sendWithID)
+    #expect(earlier.treatment(of: resume, .undecided(isAtomic: true)) == .skip)
+    #expect(earlier.treatment(of: entry(2), .undecided(isAtomic: true)) == .sendWithID)
+  }
+
   /// For an undecided, a committed and a hidden transaction.
   private func treatments(_ rule: TransactionRule, _ entry: TransactionRule.Entry) -> [TransactionRule.Treatment] {
     let all: [TransactionDisposition] = [

@@ -56,7 +56,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       try shop.awaitReady()
       try audit.settle()
     }
-    for step in story.steps {
+    for (index, step) in story.steps.enumerated() {
       stage.note("STEP \(step)")
       guard !step.isEnding else {
         try conclude()
@@ -69,7 +69,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       // No region could commit it after the active one is wiped, and at rest it would keep its topic loaded.
       if step != .refillActive && step != .rest { try shop.bank?.writeCheckpoint(holdingAtMost: .seconds(10)) }
       try play(step)
-      shop.bank?.commitCheckpoint()
+      try endCheckpoint(after: step, before: story.steps.dropFirst(index + 1).first)
       for consumer in slow { consumer.appetite = .max }
       try stage.wait(calm - stage.now)
       try shop.awaitReady()
@@ -89,6 +89,17 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       .thirdRegion, .allActive, .uploadedSchemas, .namespaceSubscriptions, .eventTime, .sharedCredentials,
     ]
     for feature in settings where story.has(feature) { stage.tally.note(feature) }
+  }
+
+  private func endCheckpoint(after step: Story.Step, before next: Story.Step?) throws {
+    guard let bank = shop.bank else { return }
+    guard step == .plannedFailover || step == .failoverAheadOfThird else { return bank.commitCheckpoint() }
+    let staysOpen: Bool = [.plannedFailover, .forcedFailover, .disaster].contains(next)
+    if !staysOpen, !story.has(.quorum), let former = favorite, former != admin.active, dice.percent(60) {
+      return try bank.commitCheckpoint(aheadOf: former)
+    }
+    try bank.continueCheckpoint()
+    if !staysOpen { bank.commitCheckpoint() }
   }
 
   private func open() throws {
@@ -238,7 +249,10 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     try failOver(to: target)
     shop.withEachProducer { $0.publish() }
     try stage.wait(.seconds(story.has(.relays) ? 4 : 1))
-    if dice.percent(50) { try failOver(to: old) }
+    if dice.percent(50) {
+      try shop.bank?.continueCheckpoint()
+      try failOver(to: old)
+    }
     if isPaused { try admin.setPaused(false, from: old.name, to: third.name) } else { links.heal() }
   }
 

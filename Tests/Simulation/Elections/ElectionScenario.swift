@@ -74,6 +74,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
       if step != .promise { try shop.bank?.writeCheckpoint(holdingAtMost: .seconds(30)) }
       isPublishing = true
       try play(step)
+      if step == .plannedFailover { try shop.bank?.continueCheckpoint() }
       shop.bank?.commitCheckpoint()
       if !step.isEnding {
         try recover(after: first)

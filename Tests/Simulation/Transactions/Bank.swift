@@ -104,6 +104,7 @@ final class Bank: @unchecked Sendable {
 
   /// Writes a checkpoint, and leaves it open until ``commitCheckpoint()`` or `limit`.
   func writeCheckpoint(holdingAtMost limit: TimeAmount) throws {
+    guard checkpoint == nil else { return }
     // While all regions are active, it holds back the replication that a failover waits for.
     let hold: TimeAmount = admin.active == nil || dice.percent(25) ? stage.milliseconds(0...1500) : limit
     holdsCheckpoint = true
@@ -119,6 +120,39 @@ final class Bank: @unchecked Sendable {
       stage.after(hold) { [self] in if checkpoint === deal { commitCheckpoint() } }
     }
     try stage.wait(.seconds(5)) { flink[0].isIdle }
+  }
+
+  /// Adds to the open checkpoint after a planned failover, as Flink does without noticing it.
+  func continueCheckpoint() throws {
+    books.noteFailovers()
+    guard let deal = checkpoint, deal.isAtomic, deal.metFailover, !deal.metForcedFailover, !books.hadWrongClock else {
+      return
+    }
+    // Its time limit must not commit it meanwhile.
+    checkpoint = nil
+    flink[0].assign(isRequired: true) { await self.extend(deal) }
+    try stage.run(atMost: .seconds(60)) { flink[0].isIdle ? nil : "\(deal) gets no receipt after the failover" }
+    checkpoint = deal
+    stage.after(.seconds(10)) { [self] in if checkpoint === deal { commitCheckpoint() } }
+  }
+
+  private func extend(_ deal: Deal) async {
+    deal.isResumed = true
+    do {
+      for _ in 0..<dice.number(1...2) { try await flink[0].send([books.add(to: Self.sink, in: deal)]) }
+      stage.tally.note(transaction: .resumption)
+    } catch {
+      witness.report("R18, resumed", "\(deal) cannot continue after a planned failover: \(error)")
+    }
+  }
+
+  /// The same, but `former` learns of the commit before it gets the new messages.
+  func commitCheckpoint(aheadOf former: String) throws {
+    try admin.setPaused(true, from: active.name, to: former)
+    try continueCheckpoint()
+    commitCheckpoint()
+    try stage.wait(.seconds(2))
+    try admin.setPaused(false, from: active.name, to: former)
   }
 
   /// As `AutoClusterFailover` does after its delay. The refill of a closed region can be waiting for this client's commit.

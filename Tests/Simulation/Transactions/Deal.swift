@@ -31,6 +31,8 @@ final class Deal: CustomStringConvertible, @unchecked Sendable {
   var isHeld: Bool = false
   /// Whether it is a checkpoint whose sends have all succeeded.
   var isPrepared: Bool = false
+  /// Whether it got more messages after a planned failover.
+  var isResumed: Bool = false
   /// Whether every region had decided it when the mesh last settled.
   var isSettled: Bool = false
   /// Whether a failover came before it was settled, and whether one of them was forced.

@@ -1,7 +1,7 @@
 /// What a seed adds to a ``Story`` or an ``ElectionPlot`` whose regions also run a ``Bank``.
 struct TransactionPlot {
   enum Milestone: String, CaseIterable {
-    case commit, abort, timeout, void, adoption, delegation
+    case commit, abort, timeout, void, adoption, resumption, delegation
     case standbyRelease = "release in a standby"
     case committedOnly = "sent after its commit"
     case secondStage = "through both stages"

@@ -6,7 +6,7 @@ import Testing
 @testable import Transactions
 
 @Suite(.oneCore) struct CoordinatorModelTests {
-  enum Script: CaseIterable { case calm, planned, plannedTwice, forced, forcedAndBack }
+  enum Script: CaseIterable { case calm, planned, plannedTwice, forced, forcedAndBack, plannedThenForced }
 
   /// `MERIDIAN_SEEDS` of them from `MERIDIAN_SEED` on, if both are set.
   static var seeds: [UInt64] {
@@ -28,6 +28,19 @@ import Testing
     }
   }
 
+  @Test func writersContinueAfterAPlannedFailover() throws {
+    var resumed = 0
+    for seed in 0..<UInt64(20) where resumed == 0 {
+      let mesh = ModelMesh(seed: seed, isSynchronous: false)
+      try mesh.run(atMost: 250)
+      try mesh.failOver(to: "eu")
+      try mesh.settle()
+      #expect(mesh.failures == [])
+      resumed = mesh.jobs.count { $0.isResumed && $0.isCommitConfirmed }
+    }
+    #expect(resumed > 0)
+  }
+
   static func run(_ script: Script, isSynchronous: Bool, seed: UInt64, tracer: ((String) -> Void)? = nil) throws
     -> [String]
   {
@@ -39,13 +52,16 @@ import Testing
     try mesh.run(atMost: mesh.chance(0.5) ? 3 : 100)
     if script == .forcedAndBack { try mesh.failOver(to: "us") }
     if script == .plannedTwice { try mesh.failOver(to: mesh.chance(0.5) ? "us" : "ap") }
+    if script == .plannedThenForced { try mesh.force(from: "eu", to: "us") }
     try mesh.run(atMost: 60)
     try mesh.settle()
 
     let active = mesh[mesh["us"].standing.activeRegion!]
     // Without a quorum, a region that was left behind keeps what it had committed.
-    let isExact = isSynchronous || !isForced
-    let agreeing = isExact ? ModelMesh.regions : script == .forced ? ["eu", "ap"] : []
+    let isExact = isSynchronous || !isForced && script != .plannedThenForced
+    let agreeing =
+      isExact
+      ? ModelMesh.regions : script == .forced ? ["eu", "ap"] : script == .plannedThenForced ? ["us", "ap"] : []
     for job in mesh.jobs {
       guard let id = job.id else { continue }
       if Set(agreeing.map { mesh.outcomes[$0]?[id] == .committed }).count > 1 {
@@ -58,7 +74,7 @@ import Testing
     let inputs = active.topics[0].visible.map(\.value).sorted()
     for topic in [1, 2, 3] {
       let values = active.topics[topic].visible.map(\.value)
-      let outputs = isExact || script == .forced ? values.sorted() : Set(values).sorted()
+      let outputs = isExact || script != .forcedAndBack ? values.sorted() : Set(values).sorted()
       if outputs != inputs { mesh.fail("topic \(topic) has \(outputs) for \(inputs)") }
     }
     return mesh.failures

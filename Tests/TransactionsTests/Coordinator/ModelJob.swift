@@ -5,7 +5,7 @@ import PulsarWire
 /// One transaction of an application in ``ModelMesh``.
 final class ModelJob {
   private unowned let mesh: ModelMesh
-  private let site: ModelRegion
+  private var site: ModelRegion
   /// Clients keep their coordinators after a failover, so it need not be the site.
   private let coordinator: ModelRegion
   /// Like Flink's sink, it commits later, from anywhere.
@@ -18,6 +18,8 @@ final class ModelJob {
   private(set) var id: TransactionID?
   private(set) var commits: Bool?
   private(set) var isPrepared = false
+  private(set) var isResumed = false
+  private var confirmed = 0
   private(set) var isCommitConfirmed = false
   private(set) var isAbortConfirmed = false
   private(set) var isDone = false
@@ -43,6 +45,7 @@ final class ModelJob {
         if case .refused = $0 { commits = false }
       }
     }
+    if isWriter, receipts.count == confirmed, follow(id) { return }
     if mesh.isUnlucky {
       // It aborts, or dies and leaves that to the timeout.
       if isWriter || mesh.chance(0.8) { commits = false } else { isDone = true }
@@ -52,12 +55,27 @@ final class ModelJob {
       } else {
         commits = false
       }
-    } else if receipts.allSatisfy({ site.topics[$0.topic].isConfirmed($0.position) }) {
-      isPrepared = true
+    } else if receipts[confirmed...].allSatisfy({ site.topics[$0.topic].isConfirmed($0.position) }) {
+      (isPrepared, confirmed) = (true, receipts.count)
       if !isWriter || mesh.isCalm || mesh.chance(0.05) { commits = true }
     } else if site.standing.activeRegion != site.name {
       commits = false
     }
+  }
+
+  /// Continues in the target of a planned failover. Returns whether the job waits for that.
+  private func follow(_ id: TransactionID) -> Bool {
+    guard isPrepared, todo.isEmpty else { return false }
+    guard let active = site.standing.activeRegion, active != site.name else {
+      return site.standing.isFrozen && id.number % 2 == 0
+    }
+    let (target, topic) = (mesh[active], 4 + Int(id.number / 2 % 2))
+    guard id.number % 2 == 0, target.topics[topic].isWritable else { return false }
+    if target.topics[topic].holdsMessage(of: id) { return true }
+    guard let position = target.topics[topic].write(.message(0), of: id) else { return false }
+    receipts.append((topic, position))
+    (site, isResumed) = (target, true)
+    return false
   }
 
   private func end(_ id: TransactionID, commits: Bool) {

@@ -13,6 +13,7 @@ final class ModelTopic {
   struct Entry {
     enum Body {
       case begin(TransactionRecord.Begin)
+      case resume
       case message(Int)
       case intent(input: Place, horizon: Int)
       case marker(TransactionOutcome, participants: [String: Int], entries: Int)
@@ -34,6 +35,7 @@ final class ModelTopic {
     var markerPosition = 0
     var outcome: TransactionOutcome?
     var isDurable = false
+    var resumedIn: Int?
   }
 
   let name: TopicName
@@ -66,11 +68,20 @@ final class ModelTopic {
 
   /// Nil if the topic refuses it.
   func write(_ body: Entry.Body, of id: TransactionID) -> Int? {
-    guard isWritable, let state = states[id], state.outcome == nil, state.part.marker == nil, state.part.isLocal,
-      state.part.epoch == standing.epoch
+    guard isWritable, let state = states[id], state.outcome == nil, state.part.marker == nil,
+      state.part.isLocal && state.part.epoch == standing.epoch || state.resumedIn == standing.epoch
     else { return nil }
     if case .intent(let input, _) = body, isTaken(input) { return nil }
     return append(body, of: id)
+  }
+
+  /// Whether a message must wait for a resume record. If so, the part's reports ask for one.
+  func holdsMessage(of id: TransactionID) -> Bool {
+    guard undecided.contains(id), let state = states[id], state.part.marker == nil, state.part.epoch < standing.epoch,
+      standing.entry(after: state.part.epoch) == .drained, state.resumedIn != standing.epoch
+    else { return false }
+    states[id]!.part.awaitsResume = true
+    return true
   }
 
   func store(_ entry: Entry) {
@@ -85,7 +96,11 @@ final class ModelTopic {
       undecided.insert(id)
     }
     var state = states[id]!
+    if state.part.begin == nil, entry.epoch < state.part.epoch {
+      (state.part.region, state.part.epoch) = (entry.place.region, entry.epoch)
+    }
     switch entry.body {
+    case .resume: if entry.place.region == region { (state.resumedIn, state.part.awaitsResume) = (entry.epoch, nil) }
     case .begin(let begin): state.part.begin = begin
     case .message:
       state.firstMessage = state.firstMessage ?? entry
@@ -122,6 +137,8 @@ final class ModelTopic {
         append(.begin(begin), of: id)
       }
       return .enrolled(destinations: destinations)
+    case .resume(let id, let epoch):
+      if isWritable, epoch == standing.epoch, holdsMessage(of: id) { append(.resume, of: id) }
     case .mark(let id, let outcome, let epoch, let isImmediate, let participants):
       guard undecided.contains(id), let state = states[id] else { return .applied }
       if standing.epoch > epoch { return .superseded(epoch: standing.epoch) }

@@ -198,6 +198,7 @@ import Testing
         .ended(.committed)
       }
     }
+    bench.survey([])
     #expect(bench.reply(.held) == [.mark(id, .committed, epoch: 0, isImmediate: false, participants: ["eu": 1])])
     #expect(bench.reply(.applied) == [.resolve(id, .committed), .resolve(id, .committed)])
     #expect(bench.answers[end] == .done(id))

@@ -54,6 +54,7 @@ struct RegionMarks: Sendable, Equatable {
   /// The lanes that wait for a bandwidth limit.
   var limits: [Problem] = []
   var hasTransactions: Bool = false
+  var resumesTransactions: Bool = false
   /// For the transactional entries up to the watermarks.
   var vouch: Vouch = .withheld
 

@@ -155,6 +155,7 @@ extension RegionMarks {
         gaps: ReplicationGaps(properties: row.gaps, region: ""))
     }
     (hasTransactions, vouch) = (coded.supportsTransactions, Vouch(rawValue: coded.vouch))
+    resumesTransactions = coded.resumesTransactions
     limits = coded.limits.map { Problem(origin: $0.origin, destination: $0.destination, reason: $0.reason) }
     problems = coded.problems.map { Problem(origin: $0.origin, destination: $0.destination, reason: $0.reason) }
   }
@@ -163,6 +164,7 @@ extension RegionMarks {
     var coded: CodedMarks = CodedMarks()
     (coded.region, coded.version) = (region.coded, version)
     (coded.supportsTransactions, coded.vouch) = (hasTransactions, vouch.rawValue)
+    coded.resumesTransactions = resumesTransactions
     coded.marks = marks.map { origin, mark in
       .with {
         ($0.origin, $0.watermark, $0.carrier) = (origin.coded, mark.watermark.coded, mark.carrier ?? "")

@@ -25,7 +25,7 @@ struct OpenPart: Hashable, Sendable {
   private static let mergeInterval: Int = 32
   private static let mergeWindow: Int = 4 * mergeInterval
 
-  /// The region that wrote its entries; nil if they were written to this very log.
+  /// The region in which it began; nil if that was in this very log. After a resume record, it has other writers too.
   private(set) var origin: OriginKey?
   private(set) var epoch: Int
   let isAtomic: Bool
@@ -66,13 +66,18 @@ struct OpenPart: Hashable, Sendable {
       marker = Marker(record: record, epoch: entry.epoch, origin: entry.origin, place: place)
       return
     }
-    // The verdict of a failover has overtaken the entries.
-    if entries == 0, begin == nil, entry.epoch < epoch {
+    // The verdict or the messages of a later active region have overtaken the entries.
+    if begin == nil, entry.epoch < epoch {
+      firstMessage?.originPosition = place.originPosition
       (origin, epoch, first.originPosition) = (entry.origin, entry.epoch, place.originPosition)
     }
     switch entry.content {
     case .messages(let count):
-      if firstMessage == nil { firstMessage = place }
+      if firstMessage == nil {
+        firstMessage = place
+        // No intent of the first epoch can acknowledge it.
+        if isAtomic, entry.epoch > epoch { firstMessage?.originPosition = .latest }
+      }
       (entries, messages, lastLedger) = (entries + 1, messages + count, place.position.ledgerID)
     case .record(.begin(let record)): if begin == nil { keep(record) }
     case .record(.intent(let intent)):
@@ -81,7 +86,7 @@ struct OpenPart: Hashable, Sendable {
         StoredIntent(
           intent: intent, position: place.position, origin: entry.origin, originPosition: place.originPosition,
           epoch: entry.epoch, isAtomic: entry.isAtomic))
-    case .record(.marker): break
+    case .record(.marker), .record(.resume): break
     }
   }
 

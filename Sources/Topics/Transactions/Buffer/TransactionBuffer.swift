@@ -99,6 +99,11 @@ struct TransactionBuffer: Equatable, Sendable {
     var part: OpenPart = open.removeValue(forKey: id) ?? OpenPart(for: entry, at: place)
     let wasHolding: Bool = part.firstMessage != nil
     if !isNew { count(part, -1) }
+    if case .record(.marker(let marker)) = entry.content, marker.outcome == .void {
+      // It is about to replace the commit marker.
+      spoil(laterDependents(of: part), effects: &effects)
+    }
+    let formerEpoch: Int = part.epoch
     part.add(entry, at: place)
     if !wasHolding, part.firstMessage != nil { hold(id, at: position, epoch: part.epoch) }
     if case .record(.intent) = entry.content, let intent: StoredIntent = part.intents.last {
@@ -108,6 +113,7 @@ struct TransactionBuffer: Equatable, Sendable {
     count(part, 1)
     if entry.origin != nil, isNew || part.marker != nil { effects.append(.changed(id)) }
     open[id] = part
+    if wasHolding, part.epoch != formerEpoch { index() }
     if case .record(.marker(let marker)) = entry.content, marker.isImmediate, entry.origin == nil {
       resolve(id, marker.outcome, effects: &effects)
     }
@@ -159,7 +165,22 @@ struct TransactionBuffer: Equatable, Sendable {
       other.origin == part.origin && other.epoch == part.epoch
         && other.horizon.map { first.originPosition <= $0 } == true
     }
-    for dependent in dependents.keys.sorted() {
+    spoil(dependents.keys + laterDependents(of: part), effects: &effects)
+  }
+
+  /// The transactions that may have consumed a part's messages in a later active region, which had committed it.
+  private func laterDependents(of part: OpenPart) -> [TransactionID] {
+    guard part.firstMessage != nil, let marker: OpenPart.Marker = part.marker, marker.record.outcome == .committed,
+      marker.epoch > part.epoch
+    else { return [] }
+    return open.filter { _, other in
+      other.origin == marker.origin && other.epoch == marker.epoch
+        && other.intents.contains { $0.position > marker.place.position }
+    }.map(\.key)
+  }
+
+  private mutating func spoil(_ dependents: [TransactionID], effects: inout [Effect]) {
+    for dependent in dependents.sorted() {
       open[dependent]?.hasVoidInputs = true
       effects.append(.changed(dependent))
     }

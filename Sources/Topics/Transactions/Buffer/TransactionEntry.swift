@@ -42,7 +42,10 @@ extension TransactionEntry.Content {
       self = .messages(metadata.facts.messageCount(inBytes: entry.entry.readableBytes - entry.producerBytesOffset))
       return
     }
-    guard let record = TransactionRecord(decoding: entry.payload, markerType: type) else { return nil }
+    let isResume: Bool = TransactionRecord.isResume(metadata)
+    guard let record = TransactionRecord(decoding: entry.payload, markerType: type, isResume: isResume) else {
+      return nil
+    }
     self = .record(record)
   }
 }

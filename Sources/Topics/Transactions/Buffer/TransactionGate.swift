@@ -35,7 +35,7 @@ struct TransactionGate: Sendable {
 
   private struct Flight: Sendable {
     var entries: Int = 0
-    /// Begins and markers.
+    /// Begins, resume records and markers.
     var controls: Int = 0
     var bytes: Int = 0
     /// Set by a begin, until which the buffer does not know it.
@@ -51,6 +51,8 @@ struct TransactionGate: Sendable {
   private var bytesInFlight: Int = 0
   /// Not stored: after a load, the coordinator repeats the enrolment.
   private var reaches: [TransactionID: TransactionReach] = [:]
+  /// The epochs of the resume records that were written since the topic was loaded.
+  private var resumed: [TransactionID: Int] = [:]
   private var streamWait: (sinceMs: Int64, excessBytes: Int)?
 
   var isIdle: Bool { flights.isEmpty }
@@ -74,7 +76,7 @@ struct TransactionGate: Sendable {
       flight.controls += step
       flight.bytes += step * 192
       flight.role = Name(begin.role)
-    case .record(.marker): flight.controls += step
+    case .record(.marker), .record(.resume): flight.controls += step
     }
     bytesInFlight += flight.bytes
     flights[entry.id] = flight.entries == 0 && flight.controls == 0 ? nil : flight
@@ -82,7 +84,8 @@ struct TransactionGate: Sendable {
 
   // MARK: Orders
 
-  /// - Parameter refusal: why the topic's replication allows no transaction of a mode.
+  /// - Parameter refusal: why the topic's replication allows no transaction of a mode, or why the
+  ///   ``ResumeRules`` do not allow a `resume`.
   func decide(
     _ order: ParticipantOrder, _ buffer: TransactionBuffer, _ standing: Standing, refusal: (_ isAtomic: Bool) -> String?
   ) -> Step {
@@ -110,6 +113,13 @@ struct TransactionGate: Sendable {
         role: role, openedAtMs: openedAtMs, deadlineMs: deadlineMs, isAtomic: isAtomic,
         isSynchronous: isAtomic && standing.isSynchronous)
       return .store(.begin(begin), isAtomic: isAtomic)
+    case .resume(_, let epoch):
+      if isBusy { return .wait }
+      if let reply: ParticipantReply = Self.obstacle(to: epoch, standing) { return .reply(reply) }
+      guard let part: OpenPart = buffer.open[id], let begin = part.begin, part.isAtomic, part.epoch < epoch,
+        part.marker == nil, !isResumed(id, in: epoch)
+      else { return .reply(.applied) }
+      return refusal(true).map { .reply(.retry(reason: $0)) } ?? .store(.resume(begin), isAtomic: true)
     case .mark(_, let outcome, let epoch, let isImmediate, let participants):
       if isBusy { return .wait }
       guard let part: OpenPart = buffer.open[id] else { return .resolve(outcome) }
@@ -155,6 +165,18 @@ struct TransactionGate: Sendable {
     TransactionError(.invalidStatus, "Transaction \(id) has ended")
   }
 
+  /// The log has stored this region's resume record.
+  mutating func resume(_ id: TransactionID, in epoch: Int) {
+    resumed[id] = epoch
+    // Each namespace adopts its share separately.
+    if lacksReach(of: id) { reaches[id] = TransactionReach([]) }
+  }
+
+  func isResumed(_ id: TransactionID, in epoch: Int) -> Bool { resumed[id] == epoch }
+
+  /// The transaction has ended.
+  mutating func forget(_ id: TransactionID) { (reaches[id], resumed[id]) = (nil, nil) }
+
   // MARK: Shared credentials
 
   /// Orders can overtake each other, so a reach only grows.
@@ -166,8 +188,6 @@ struct TransactionGate: Sendable {
       reaches[id] = TransactionReach([])
     }
   }
-
-  mutating func forgetReach(of id: TransactionID) { reaches[id] = nil }
 
   func lacksReach(of id: TransactionID) -> Bool { reaches[id] == nil }
 
@@ -188,16 +208,18 @@ struct TransactionGate: Sendable {
   ///
   /// Throws a ``TransactionError``, or a ``BrokerError`` if the entry may be accepted later.
   /// - Parameter bytes: what the entry adds to the open transactions; nil if nothing.
+  /// - Parameter isMessage: a resumed transaction accepts no intents.
   func admit(
-    to id: TransactionID, role: String, adding bytes: Int?, _ buffer: TransactionBuffer, _ standing: Standing
+    to id: TransactionID, role: String, adding bytes: Int?, isMessage: Bool = false, _ buffer: TransactionBuffer,
+    _ standing: Standing
   ) throws -> TransactionRecord.Begin {
     func refuse(_ reason: String) -> TransactionError { TransactionError(.notAllowed, reason) }
     guard let part: OpenPart = buffer.open[id] else {
       guard buffer.recent[id] == nil else { throw Self.ended(id) }
       throw refuse("Transaction \(id) is not open in this topic: it has ended, or the topic was not added to it")
     }
-    guard part.origin == nil, let begin: TransactionRecord.Begin = part.begin,
-      !part.isAtomic || part.epoch == standing.epoch
+    let isCurrent: Bool = part.origin == nil && (!part.isAtomic || part.epoch == standing.epoch)
+    guard let begin: TransactionRecord.Begin = part.begin, isCurrent || isMessage && isResumed(id, in: standing.epoch)
     else { throw refuse("Transaction \(id) began before a failover: end it, and open another") }
     guard begin.role.utf8.elementsEqual(role.utf8) else { throw refuse("Transaction \(id) belongs to another role") }
     guard part.marker == nil, flights[id]?.controls ?? 0 == 0 else { throw Self.ended(id) }

@@ -7,7 +7,7 @@ package struct CoordinatorView: Codable, Hashable, Sendable {
   package struct Open: Codable, Hashable, Sendable {
     package enum Status: String, Codable, Sendable {
       case open, committing, aborting
-      /// Taken over in a failover. It can only be ended.
+      /// Taken over in a failover. It accepts messages for its topics only if every failover was drained.
       case adopted
       /// Another region runs it.
       case delegated

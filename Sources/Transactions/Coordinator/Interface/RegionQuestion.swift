@@ -30,6 +30,8 @@ package struct RegionQuestion: Codable, Hashable, Sendable {
   package var body: Body
   /// For an `add`, the time on the clock that its terms refer to.
   package var askedAtMs: Int64?
+  /// Absent from release 0.3.0, which commits its own transaction without waiting for messages that were added elsewhere.
+  package var awaitsResumedMessages: Bool? = true
 
   package init(coordinator: Int, namespace: NamespaceName, epoch: Int, body: Body) {
     (self.coordinator, self.namespace, self.epoch, self.body) = (coordinator, namespace, epoch, body)

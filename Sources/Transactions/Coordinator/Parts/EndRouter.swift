@@ -32,6 +32,12 @@ struct EndRouter: Sendable {
       if let delegation = transaction.delegation {
         delegated = Array(delegation.epochs.keys)
       } else if isConcerned {
+        // The client need not wait for replication to this standby.
+        if !transaction.awaited.isEmpty,
+          transaction.namespaces.allSatisfy({ replicas.isCommittedElsewhere(id, in: $0) })
+        {
+          return .ended(.committed)
+        }
         own.update(key) { $0.wish(commits: commits, in: &journal) }
         return nil
       }

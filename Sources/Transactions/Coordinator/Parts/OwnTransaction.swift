@@ -86,6 +86,16 @@ struct OwnTransaction: Sendable {
     return share(in: topic.namespace).map(enrolment)
   }
 
+  /// The order that lets a topic accept more messages of this adopted transaction; nil if it must not.
+  func resumption(of part: TransactionPart, at moment: Moment) -> ParticipantOrder? {
+    let standing: NamespaceStanding = moment.standing(part.topic.namespace)
+    guard isAdopted, decision == nil, moment.nowMs < terms.deadlineMs, let (share, _) = locate(part.topic),
+      shares[share].epoch == standing.epoch, standing.activeRegion == moment.region,
+      standing.entry(after: part.epoch) == .drained
+    else { return nil }
+    return .resume(key.id, epoch: standing.epoch)
+  }
+
   private func enrolment(in share: Share) -> ParticipantOrder {
     .enrol(
       key.id, role: terms.role, openedAtMs: terms.openedAtMs, deadlineMs: terms.deadlineMs, epoch: share.epoch,

@@ -26,7 +26,8 @@ struct ReplicaRules {
   var region: String
   var nowMs: Int64
   var ageMs: Int64 = 0
-  /// Whether this coordinator drove the transaction until a failover, so that the region has all of it.
+  /// Whether this coordinator drove the transaction until a failover, so that the region has all that was written
+  /// until then.
   var wasOwn: Bool = false
   /// The last answer in this epoch.
   var told: RegionAnswer.Status?
@@ -89,12 +90,16 @@ struct ReplicaRules {
       let asks: Bool = capacity == .judge || ageMs >= (isOverdue ? Self.patienceMs : Self.longPatienceMs)
       return asks ? .ask(decider, capacity) : .wait
     }
-    if wasOwn || parts.allSatisfy(\.isLocal) { return .end(.committed, cause) }
+    let isOwn: Bool = wasOwn || parts.allSatisfy(\.isLocal)
+    if parts.isEmpty { return isSurveyed ? .end(.committed, cause) : .survey }
+    // Nothing is added after a marker, and its region had all that came before.
+    if isOwn, !mayBeResumed || parts.contains(where: { $0.marker?.region == region }) { return .end(.committed, cause) }
     if Self.isComplete(parts) { return release }
     guard isFinished else { return .ask(decider, capacity) }
     let begins: [TransactionRecord.Begin] = parts.compactMap(\.begin)
     guard case .delivered(let lastGapMs) = arrival else {
-      var writers: Set<String> = Set(parts.map(\.region) + parts.compactMap(\.marker?.region) + [decider])
+      var writers: Set<String> = Set(
+        parts.map(\.region) + parts.compactMap(\.marker?.region) + [decider] + interimRegions)
       // A verdict's marker may have overtaken all the entries.
       if isJudged, begins.isEmpty, let previous = standing.previousRegion { writers.insert(previous) }
       return .checkArrival(writers.filter { $0 != region }.sorted())
@@ -110,10 +115,27 @@ struct ReplicaRules {
     let knownEpochs: Int = standing.previousRegion == nil || standing.previousRegion == region ? 1 : 2
     let hasStoodBy: Bool =
       !begins.isEmpty && parts.allSatisfy { $0.region != region && $0.epoch >= standing.epoch - knownEpochs }
-    let mayBeLate: Bool = isJudged && !hasStoodBy && parts.contains { standing.entry(after: $0.epoch) != .drained }
+    let mayBeLate: Bool =
+      isJudged && !isOwn && !hasStoodBy && parts.contains { standing.entry(after: $0.epoch) != .drained }
     let isAllHere: Bool =
       parts.count >= marker?.participants ?? .max && parts.allSatisfy { $0.begin != nil && $0.contents == .whole }
     return mayBeLate && !isAllHere ? .end(.void, .failover) : release
+  }
+
+  /// Whether a later active region may have added messages. Its resume records may not have arrived.
+  private var mayBeResumed: Bool {
+    guard let epoch = parts.map(\.epoch).min(), epoch < standing.epoch else { return false }
+    if parts.contains(where: { $0.hasIntents || $0.begin != nil && $0.marker?.epoch == $0.epoch }) { return false }
+    return standing.epoch > epoch + 1 || standing.entry == .drained
+  }
+
+  /// The regions that may have added messages between the first epoch and that of the decision.
+  private var interimRegions: [String] {
+    guard mayBeResumed, let epoch = parts.map(\.epoch).min(),
+      Self.latestMarker(of: parts)?.epoch ?? standing.epoch > epoch + 1
+    else { return [] }
+    guard standing.epoch == epoch + 2, let previous = standing.previousRegion else { return standing.peers }
+    return [previous]
   }
 
   // MARK: The active region

@@ -59,6 +59,14 @@ struct Replicas: Sendable {
     replicas[id]?[namespace]?.sortedParts
   }
 
+  /// Whether the region that decides has committed it, although its last messages may still be on their way here.
+  func isCommittedElsewhere(_ id: TransactionID, in namespace: NamespaceName) -> Bool {
+    guard let inquiry = replicas[id]?[namespace]?.inquiry, case .ended(.committed, _, _) = inquiry.told else {
+      return false
+    }
+    return inquiry.addressee?.capacity == .judge
+  }
+
   func view(of id: TransactionID, in namespace: NamespaceName) -> CoordinatorView.Undecided? {
     guard let replica = replicas[id]?[namespace], case let parts = replica.sortedParts, let first = parts.first else {
       return nil
