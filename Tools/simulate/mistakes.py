@@ -481,6 +481,7 @@ TRANSACTION_RULES: dict[int, list[Mistake]] = {
             "@ && !ON",
         ),
         ("txn: an open transaction is not adopted", "ReplicaRules", "return hasIntents ||", "@ ON ||"),
+        ("txn: the origin does not wait for resumed messages", "ReplicaRules", "if isOwn, !mayBeResumed", "@ || ON"),
     ],
     1: [
         (
