@@ -33,9 +33,10 @@ package struct SchemaHistory: Sendable {
   }
 
   /// Returns the version that the schema already has, or nil if it may be added.
+  /// - Parameter exemptsPulsar: whether Pulsar's replicators add versions without `allowsAutoUpdate`; nil for only the first.
   package func admit(
     _ schema: SchemaDefinition, from source: SchemaSource, strategy: SchemaCompatibilityStrategy,
-    allowsAutoUpdate: Bool = true
+    allowsAutoUpdate: Bool = true, exemptsPulsar: Bool? = nil
   ) throws(BrokerError) -> SchemaRecord? {
     if let known = identical(to: schema) { return known }
     let new: ParsedSchema = ParsedSchema(schema)
@@ -43,7 +44,7 @@ package struct SchemaHistory: Sendable {
       switch source {
       case .client: allowsAutoUpdate
       case .upload, .region: true
-      case .pulsarReplicator: allowsAutoUpdate || versions.isEmpty
+      case .pulsarReplicator: allowsAutoUpdate || (exemptsPulsar ?? versions.isEmpty)
       }
     if let known = equivalent(to: new) {
       // Verification compares the bytes of each message's schema between regions, so a replica keeps its spelling.

@@ -119,13 +119,13 @@ package final class SchemaRegistry: Sendable {
   /// Throws ``BrokerError`` (`incompatibleSchema`, `invalidSchema`).
   package func register(
     _ topic: TopicName, _ schema: SchemaDefinition, from source: SchemaSource, strategy: SchemaCompatibilityStrategy,
-    allowsAutoUpdate: Bool
+    allowsAutoUpdate: Bool, exemptsPulsar: Bool? = nil
   ) async throws -> SchemaRecord {
     let record: SchemaRecord? = try await append(to: topic) { set in
       // An old message that arrives after a deletion must not bring its schema back.
       if let known = set.find(schema, includingDeleted: source == .region) { return .keep(known) }
       let known: SchemaRecord? = try SchemaHistory(set.numbered).admit(
-        schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate)
+        schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate, exemptsPulsar: exemptsPulsar)
       return known.map { .keep(set.shown($0)) } ?? .add(schema, isDeletion: false)
     }
     guard let record else { preconditionFailure("a registration keeps or adds a record") }

@@ -108,7 +108,7 @@ struct AdminRESTTests {
     ]
     let flags: Set<String> = [
       "deduplication", "isAllowAutoUpdateSchema", "schemaValidationEnforced", "encryptionRequired",
-      "dispatcherPauseOnAckStatePersistent",
+      "dispatcherPauseOnAckStatePersistent", "allowAutoUpdateSchemaWithReplicator",
     ]
     let body = bodies[path] ?? (objects.contains(path) ? "{}" : flags.contains(path) ? "true" : "7")
     try await AdminFixture.run { api in

@@ -65,6 +65,16 @@ import Transport
     }
   }
 
+  @Test func stalledTopicsFail() throws {
+    var us = Fixture.status("us")
+    us.abandonedTransactions = [.init(id: "0:7", region: "us", namespace: "a/b", topic: "a/b/t", messages: 1)]
+    us.refusedReplicators = [.init(from: "java", to: "us", namespace: "a/b", topic: "a/b/t", reason: "r", remedy: "x")]
+    #expect(
+      rows(try RegionStatus(decoding: us.encoded())) == ["fail us: transaction", "fail us: replication from Pulsar"])
+    us.abandonedTransactions = [.init(id: "0:7 --yes", region: "us", namespace: "a/b", topic: "a/b/t", messages: 1)]
+    #expect(throws: (any Error).self) { try RegionStatus(decoding: us.encoded()) }
+  }
+
   @Test func onlyAStoreInUseFails() {
     let checks: [ObjectStoreCheck] = [
       .init(store: "a", usedBy: "a/b", isConfigured: true),

@@ -9,7 +9,8 @@ import Testing
   private typealias Part = FailoverFacts.Transaction
 
   private func findings(
-    _ topics: [[Part]?], capable: [String] = ["us", "eu"], lost: [String] = [], quorum: ReplicationQuorum? = nil,
+    _ topics: [[Part]?], capable: [String] = ["us", "eu"], lost: [String] = [],
+    quorum: ReplicationQuorum? = ReplicationQuorum(regions: 2),
     crossing: FailoverFacts.Crossing? = nil
   ) -> [Finding]? {
     var survey = FailoverSurvey()
@@ -44,6 +45,15 @@ import Testing
     #expect(findings([[]], crossing: .unchecked)?.map(\.code) == [.unchecked])
   }
 
+  @Test func transactionsWithoutASynchronousQuorumAreAWarning() {
+    var bounded = ReplicationQuorum(regions: 2)
+    bounded.maxLagMs = 5000
+    for quorum in [nil, bounded] {
+      #expect(findings([[]], quorum: quorum)?.atLeast(.warning).map(\.code) == [.transactionQuorum])
+      #expect(findings([nil], quorum: quorum) == nil)
+    }
+  }
+
   @Test func aTargetWithoutTransactionsIsAProblem() {
     #expect(findings([[]], capable: ["us"])?.map(\.code) == [.noTransactions])
     #expect(findings([[]], capable: ["us"])?.map(\.severity) == [.critical])
@@ -62,6 +72,6 @@ import Testing
     let quorum = ReplicationQuorum(regions: 2)
     #expect(findings([parts], lost: ["ap"], quorum: quorum)?.map(\.items) == [["2"], ["1"]])
     #expect(findings([parts], lost: ["ap", "sa"], quorum: quorum)?.map(\.items) == [["1", "2"]])
-    #expect(findings([parts], lost: ["ap"])?.map(\.items) == [["1", "2"]])
+    #expect(findings([parts], lost: ["ap"], quorum: nil)?.map(\.items) == [["1", "2"], []])
   }
 }

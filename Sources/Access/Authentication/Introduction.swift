@@ -31,6 +31,11 @@ package struct Introduction: Sendable {
   /// Pulsar's WebSocket service acts under its own role, but sends this placeholder as the original role.
   var isWebSocketService: Bool { !isProxied && originalRole == "__websocket_dummy_original_principle" }
 
+  /// The regions or clusters for which its own certificate was issued.
+  package var certifiedRegions: [String] {
+    certificate.flatMap { $0.isVerified && !isProxied ? $0.regionNames : nil } ?? []
+  }
+
   package init(_ proof: Proof, certificate: TLSPeer?, address: String) {
     (self.proof, self.certificate, self.address) = (proof, certificate, address)
   }

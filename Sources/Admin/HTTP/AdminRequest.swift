@@ -41,6 +41,8 @@ struct AdminRequest: Sendable {
   var isTLS = false
   /// For a body that needs more than its route does.
   var principal = Principal()
+  /// Not empty if the caller was admitted only as the replicator of these clusters.
+  var replicatorOf: [String] = []
   /// The unread body, in place of `body`, if the route streams it.
   var bodyStream: HTTPRequestBody?
   /// Answers another request as if this one's sender had made it.

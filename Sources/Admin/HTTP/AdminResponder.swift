@@ -82,12 +82,14 @@ struct AdminResponder: Sendable {
       }
       let who = request.sender
       var principal = Principal(address: who.address)
+      var replicatorOf: [String] = []
       do throws(BrokerError) {
         if doorkeeper.guards(route.action) || who.hasGuestCertificate {
           principal = try await doorkeeper.authenticate(who, for: what)
         }
         principal = principal.located(by: who, doorkeeper.settings)
-        try doorkeeper.require(permission, of: principal, by: policies, for: what)
+        if route.admitsReplicators { replicatorOf = clusters(of: principal, who, lacking: permission) }
+        if replicatorOf.isEmpty { try doorkeeper.require(permission, of: principal, by: policies, for: what) }
       } catch {
         var answer = AdminResponse.failure(code: error.code, error.message)
         if error.kind == .unauthenticated {
@@ -95,7 +97,7 @@ struct AdminResponder: Sendable {
         }
         return answer
       }
-      let answer = await run(route, request, target, parameters, as: principal, by: routes)
+      let answer = await run(route, request, target, parameters, as: principal, replicatorOf: replicatorOf, by: routes)
       // Of reads, those that can show messages or settings; not what monitors ask all the time.
       if !isRead || [.consume, .operate, .manageFunctions, .manageSources, .manageSinks].contains(route.action),
         answer.status != 307
@@ -108,9 +110,19 @@ struct AdminResponder: Sendable {
     }
   }
 
+  /// The other clusters that the caller has proven to be, if it lacks the permission but may replicate into its topic.
+  private func clusters(of principal: Principal, _ who: Introduction, lacking permission: Permission) -> [String] {
+    guard let topic = permission.topic, let policies, !doorkeeper.allows(permission, of: principal, by: policies),
+      doorkeeper.allows(Permission(.replicate, topic), of: principal, by: policies)
+    else { return [] }
+    return (doorkeeper.regions(of: principal) + who.certifiedRegions).filter {
+      $0 != policies.localCluster && policies.cachedCluster($0) != nil
+    }
+  }
+
   private func run(
     _ route: Route, _ request: IncomingRequest, _ target: AdminRequest.Target, _ parameters: [String: String],
-    as principal: Principal, by routes: RouteTable<Route>
+    as principal: Principal, replicatorOf: [String], by routes: RouteTable<Route>
   ) async -> AdminResponse {
     let (method, body): (String, ByteBuffer)
     do {
@@ -124,6 +136,7 @@ struct AdminResponder: Sendable {
     let call = AdminRequest(
       method: method, parameters: parameters, query: target.query, body: Array(body.readableBytesView),
       target: request.head.target, headers: request.head.headers, isTLS: isTLS, principal: principal,
+      replicatorOf: replicatorOf,
       bodyStream: route.streamsBody ? request.stream : nil,
       callAsSender: { await self.answer(request.followed(by: $0), by: routes) })
     let what = "\(method) /\(target.components.joined(separator: "/"))"

@@ -27,9 +27,12 @@ struct RouteBuilder {
     self.redirect = nil
   }
 
-  private mutating func add(_ method: String, _ path: String, _ action: Permission.Action, _ handler: @escaping Handler)
-  {
-    let route = Route(method: method, pattern: path, action: action) { [redirect, warnings] request in
+  private mutating func add(
+    _ method: String, _ path: String, _ action: Permission.Action, admitsReplicators: Bool = false,
+    _ handler: @escaping Handler
+  ) {
+    let route = Route(method: method, pattern: path, action: action, admitsReplicators: admitsReplicators) {
+      [redirect, warnings] request in
       if let elsewhere = try await redirect?(request) { return elsewhere }
       var response: AdminResponse = try await handler(request)
       for text in try await warnings?(request) ?? [] {
@@ -53,6 +56,11 @@ struct RouteBuilder {
     add("DELETE", path, action, handler)
   }
 
+  /// Adds a PUT for tenant admins and for replicators. Its handler must limit a caller with ``AdminRequest/replicatorOf``.
+  mutating func creation(_ path: String, _ handler: @escaping Handler) {
+    add("PUT", path, .administer, admitsReplicators: true, handler)
+  }
+
   /// Adds a route whose handler reads `bodyStream`, so that the limit on the size of bodies does not apply.
   mutating func streaming(
     _ method: String, _ path: String, needs action: Permission.Action, _ handler: @escaping Handler
@@ -73,6 +81,7 @@ struct Route: Sendable {
   let pattern: String
   let action: Permission.Action
   var streamsBody: Bool = false
+  var admitsReplicators: Bool = false
   let handler: AdminResponder.Handler
 
   /// The action, on what the path names.

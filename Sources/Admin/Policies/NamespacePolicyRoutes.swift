@@ -34,6 +34,7 @@ struct NamespacePolicyRoutes {
           let persistence = try await policies.policies(for: try request.namespace).persistence
           warning = try await services.shortage(of: request.value(BookieAffinityGroup.self, endpoint.path), persistence)
         case "offloadPolicies": offload = try await services.authorizedNamespaceOffloadPolicy(request)
+        case "isAllowAutoUpdateSchema": try await services.storeReplicatorExemption(request)
         case "migration":
           guard let broker = services.sources.member else { break }
           try await PulsarMigration(broker: broker, reports: services.sources.mesh).setMigrated(
@@ -106,8 +107,10 @@ struct NamespacePolicyRoutes {
     routes.post("\(one)/replication", needs: .administer) { request in
       let clusters: [String] = request.isBodyEmpty ? [] : try request.json([String].self, "list of clusters")
       try await services.authorize(replicationClusters: clusters, request)
+      let warning: String? = try await PartitionComparison(services: services, namespace: request.namespace)
+        .run(for: clusters, request)
       try await policies.setReplicationClusters(try request.namespace, clusters)
-      return .noContent
+      return .noContent(warning: warning)
     }
     routes.get("\(one)/allowedClusters", needs: .administer) { request in
       try .json(await policies.policies(for: try request.namespace).allowedClusters)

@@ -68,10 +68,12 @@ struct TopicPolicyRoutes {
         throw PolicyError(
           .badRequest, "Cluster [\(outside)] is not in the list of allowed clusters of namespace \(topic.namespace)")
       }
+      let warning: String? = try await PartitionComparison(services: services, namespace: topic.namespace, topic: topic)
+        .run(for: clusters, request)
       try await policies.updateTopicPolicies(topic, isGlobal: try request.flag("isGlobal")) {
         $0.replicationClusters = clusters
       }
-      return .noContent
+      return .noContent(warning: warning)
     }
   }
 

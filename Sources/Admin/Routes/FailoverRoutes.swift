@@ -69,6 +69,13 @@ struct FailoverRoutes {
       return try .json(await broker.failover.savedWatermarks(of: topics, in: request.namespace))
     }
     routes.get("\(one)/divergence/entries", needs: .administer) { try .json(await entries($0)) }
+    routes.post("\(one)/divergence/void", needs: .administer) { request in
+      let query: VoidQuery = try request.json(VoidQuery.self, "query")
+      guard try query.topic.namespace == request.namespace else {
+        throw PolicyError(.badRequest, "Topic \(query.topic) is not in namespace \(try request.namespace)")
+      }
+      return try .json(await broker.failover.voidPage(query))
+    }
     // A witness has no namespaces, so it cannot grant anything to applications.
     let isWitness: Bool = services.sources.member?.configuration.isWitness == true
     routes.get("\(one)/service-url", needs: isWitness ? .probe : .lookUp) {

@@ -26,6 +26,7 @@ struct NamespaceRoutes {
       shown.epochTrail = nil
       shown.clientMove = nil
       shown.refilled = nil
+      services.showReplicatorExemption(in: &shown, to: request)
       return try .json(shown)
     }
     routes.put(one, needs: .administer) { request in

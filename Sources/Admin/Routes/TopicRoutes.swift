@@ -14,9 +14,10 @@ struct TopicRoutes {
     let namespace = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace"
     let one = "\(namespace)/:topic"
 
-    routes.put(one, needs: .administer) { request in
+    routes.creation(one) { request in
       let properties = request.isBodyEmpty ? [:] : try request.json(NameMap<String>.self, "topic properties")
       let topic = try properties.isEmpty ? request.topic(domain) : request.wholeTopic(domain)
+      try services.authorizeCreation(of: topic, hasProperties: !properties.isEmpty, request)
       try await services.broker.creator.createTopic(topic, properties: properties)
       return .noContent(warning: TopicWarnings.ofProperties(properties))
     }
@@ -108,13 +109,14 @@ struct TopicRoutes {
       }
       return try .json(PartitionsAnswer(metadata ?? PartitionedTopicMetadata(partitions: count)))
     }
-    routes.put("\(one)/partitions", needs: .administer) { request in
+    routes.creation("\(one)/partitions") { request in
       let topic = try request.topic(domain)
       let wanted = try PartitionsBody(request)
       guard topic.partition == nil else {
         throw PolicyError(.preconditionFailed, "Partitioned Topic Name should not contain '-partition-': \(topic)")
       }
       let isLocalOnly: Bool = try request.flag("createLocalTopicOnly")
+      try services.authorizeCreation(of: topic, hasProperties: !wanted.properties.isEmpty, request)
       try await services.broker.creator.createPartitionedTopic(
         topic, partitions: wanted.partitions, properties: wanted.properties, isLocalOnly: isLocalOnly)
       return .noContent(

@@ -280,6 +280,15 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     return try await broker.topics.existingTopic(topic).divergencePage(from: active, after: position)
   }
 
+  package func voidPage(_ query: VoidQuery) async throws -> VoidPage {
+    switch query.step {
+    case .read(let position), .search(let position?): _ = try Self.checked(position)
+    case .search(nil): break
+    }
+    if let page: VoidPage = try await broker.peers.askOwner(of: query.topic, .voidPage(query: query)) { return page }
+    return try await broker.topics.existingTopic(query.topic).voidPage(query)
+  }
+
   private static func checked(_ position: Position) throws -> Position {
     guard position.ledgerID >= -1, position.entryID >= -1 else {
       throw BrokerError.badRequest("Invalid position \(position): expected IDs of -1 or more")

@@ -95,6 +95,7 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
       throw BrokerError.badRequest("the event has invalid metadata")
     }
     var value: JSONValue?
+    let schema: AvroCodec?
     if entry.payload.readableBytes > 0 {
       let version: Int64? = metadata.schemaVersion.flatMap { SchemaRecord.version(of: $0.readableBytesView) }
       let record: SchemaRecord = try await broker.schemas.schema(of: topic, version: version)
@@ -102,9 +103,13 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
         throw BrokerError.badRequest("the event does not have an Avro schema")
       }
       value = try codec.decode(Array(entry.payload.readableBytesView))
+      schema = codec
+    } else {
+      // Without a schema, a tombstone removes the policies that every release of Pulsar has.
+      schema = try? await AvroCodec(schema: broker.schemas.schema(of: topic, version: nil).schema.data)
     }
     return try PulsarPolicyEvent(
-      key: metadata.partitionKey, value: value, in: namespace,
+      key: metadata.partitionKey, value: value, schema: schema, in: namespace,
       stamp: PolicyStamp(timeMs: metadata.publishTimeMs, region: cluster))
   }
 

@@ -19,6 +19,7 @@ package enum BrokerRequest: Codable, Sendable {
     case owedEntries(destination: OwedEntries.Origin)
     case use(region: String, isRelease: Bool)
     case divergentEntries(after: Position)
+    case voidPage(query: VoidQuery)
     case readPosition(at: Position)
     case verifiedCopy, removeLeaseMark
     case publish(batch: PublishBatch)

@@ -60,6 +60,7 @@ package struct PeerResponder: Sendable {
     case .subscriptions(let onlyDurable):
       return try await broker.subscriptions.subscriptions(of: name, onlyDurable: onlyDurable)
     case .divergentEntries(let position): return try await broker.failover.divergentEntries(of: name, after: position)
+    case .voidPage(let query): return try await broker.failover.voidPage(query)
     case .refill(let action): return try await broker.refillSteps.performRefill(RefillStep(name, action))
     case .open: try await broker.topics.open(name)
     case .unload: try await broker.operations.unloadTopic(name)

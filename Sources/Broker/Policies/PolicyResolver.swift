@@ -58,7 +58,7 @@ package final class PolicyResolver: Sendable {
     if context.policies.isBeingDeleted(name) { throw .notReady("Topic \(name) is being deleted: try again") }
   }
 
-  func allowsAutoCreation(in namespace: NamespaceName) -> Bool {
+  package func allowsAutoCreation(in namespace: NamespaceName) -> Bool {
     context.policies.cachedPolicies(for: namespace).map { autoCreation($0).isAllowed } ?? false
   }
 

@@ -40,6 +40,7 @@ public final class Broker: Sendable {
   package let policyUpdater: PolicyUpdater
   package let topics: TopicProvider
   package let linkAdmission: LinkAdmission
+  package let replicatorRefusals: ReplicatorRefusals = .init()
   /// Answers lookups.
   public let router: ClientRouter
   package let queries: ClientQueries

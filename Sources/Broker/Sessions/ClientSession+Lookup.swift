@@ -180,25 +180,30 @@ extension ClientSession {
   }
 
   /// Nil if this connection has no producer on the topic. Only its producer identifies a replicator of Pulsar.
-  private func schemaSource(ofProducersOn name: String) -> SchemaSource? {
+  private func schemaProducer(on name: String) -> ProducerSpec? {
     let name: TopicName? = try? TopicName(name)
-    var source: SchemaSource?
+    var spec: ProducerSpec?
     for case .open(_, let topic, let producer, _) in producers.values where topic.name == name {
-      source = producer.spec.schemaSource
-      if source != .client { break }
+      spec = producer.spec
+      if producer.spec.schemaSource != .client { break }
     }
-    return source
+    return spec
   }
 
   func handle(_ command: ProtoCommandGetOrCreateSchema) {
     let requestID = command.requestID
-    let source: SchemaSource? = replicatorAdmission.isRegion ? .region : schemaSource(ofProducersOn: command.topic)
+    let producer: ProducerSpec? = replicatorAdmission.isRegion ? nil : schemaProducer(on: command.topic)
+    let source: SchemaSource? = replicatorAdmission.isRegion ? .region : producer?.schemaSource
+    let cluster: String? = producer?.pulsarCluster.flatMap { broker.policies.cachedCluster($0) == nil ? nil : $0 }
     let isClient: Bool = source == nil || source == .client
     run(needing: Permission(isClient ? .produce : .replicate, try TopicName(command.topic))) { () -> [UInt8]? in
       let topic: TopicName = try TopicName(command.topic)
       let admission: SchemaAdmission = try await self.broker.schemas.schemaAdmission(of: topic)
       return try await admission.version(of: SchemaDefinition(command.schema), from: source ?? .client)
     } then: { session, result in
+      if let cluster, let topic = try? TopicName(command.topic) {
+        session.broker.replicatorRefusals.note(registration: result, in: topic, by: cluster)
+      }
       var response = ProtoCommandGetOrCreateSchemaResponse()
       response.requestID = requestID
       switch result {

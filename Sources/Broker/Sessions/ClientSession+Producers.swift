@@ -78,6 +78,9 @@ extension ClientSession {
       let topic = try await self.broker.topics.sessionTopic(
         topicName, createIfMissing: isNeeded && mayCreate, isReplicator: true,
         near: spec.stream == nil ? nil : self.eventLoop)
+      if let cluster = spec.pulsarCluster {
+        self.broker.replicatorRefusals.note(.creation, of: topicName, by: cluster, reason: nil)
+      }
       // Again: a deletion that began meanwhile may have removed the topic before this stream loaded it.
       if let region = spec.sendingRegion {
         try await self.broker.linkAdmission.requireNoPendingDeletion(of: topicName, in: region)

@@ -326,6 +326,13 @@ public final class PolicyTable: Sendable {
     .nullBody(.setsZero).answered(.brokerDefault)
     .arrives(.synced)
 
+  package let isAllowAutoUpdateSchemaWithReplicator: Policy<Bool> = Policy(
+    "whether Pulsar clusters may add schemas when producers may not"
+  )
+  .namespace("is_allow_auto_update_schema_with_replicator", path: "allowAutoUpdateSchemaWithReplicator")
+  .verb("replicator-schema-update", .toggle(), example: "--enable")
+  .arrives(.synced)
+
   package let schemaValidationEnforced = StandingPolicy<Bool>(
     "whether topics with a schema refuse producers without one", .startingAs(false)
   )

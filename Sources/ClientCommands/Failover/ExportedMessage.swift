@@ -29,6 +29,8 @@ struct ExportedMessage: Encodable {
   private var metadataBase64: String?
   /// The void transaction that the message belongs to.
   private var transaction: String?
+  /// Whether the old region had committed that transaction; nil if that is unknown.
+  var wasCommitted: Bool?
   /// The regions that lack the message, in the export of `meridian verify`.
   var missingIn: [String]?
 

@@ -17,7 +17,7 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
       release. After `failover run --hold`, end the hold with --deliver or --discard.
 
       Transactions that the failover has cut are listed as void, and are never delivered.
-      The export has their messages if the old region had committed them. After an automatic
+      The export has their messages, each with the transaction's ID. After an automatic
       failover, it also has the messages that are hidden because they got no receipt.
 
       Example: meridian failover divergence acme/orders --export late.jsonl
@@ -26,6 +26,8 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
   @OptionGroup var scope: FailoverScope
   @Option(help: ArgumentHelp("Write the messages to a new file, as one JSON object per line.", valueName: "file"))
   var export: PathArgument?
+  @Flag(help: "With --export, write what is available although the old region does not answer.") var partial: Bool =
+    false
   @Flag(help: "End the hold, and replicate the held messages, except those of void transactions.") var deliver: Bool =
     false
   @Flag(help: "End the hold, and never replicate the held messages.") var discard: Bool = false
@@ -37,6 +39,9 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
 
   func validate() throws {
     guard !deliver || !discard else { throw ValidationError("specify either --deliver or --discard") }
+    guard !partial || export != nil && !deliver && !discard else {
+      throw ValidationError("--partial requires --export, and cannot be used with --deliver or --discard")
+    }
   }
 
   func run() async throws {
@@ -47,20 +52,20 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
     var all = try results.map { try $0.get() }
     say(Array(all.map(lines).joined(separator: [""])))
     // The hold on a region that never returns must be able to end.
-    if !all.allSatisfy(\.isKnown), !deliver || export != nil {
+    if !all.allSatisfy(\.isKnown), !partial, !deliver || export != nil {
       if options.json { try scope.printJSON(all) }
-      throw CommandFailure("the divergence is unknown until all of these regions answer")
+      throw CommandFailure(
+        "the divergence is unknown until all of these regions answer"
+          + (export == nil ? "" : "; --partial exports what the others have"))
     }
     if let export {
       let (count, void): (Int, Int) = try await write(all, to: export.path, mesh)
       say(["Exported \(count) message\(count == 1 ? "" : "s") to \(export.path)."])
-      let committed: Int = all.flatMap { $0.voidTransactions ?? [] }.reduce(0) {
-        $0 &+ ($1.wasCommitted == true ? $1.messages : 0)
-      }
-      if void < committed {
+      let listed: Int = all.flatMap { $0.voidTransactions ?? [] }.reduce(0) { $0 &+ $1.messages }
+      if void < listed {
         Output.note(
-          "The export has only \(void) of the \(committed) messages of committed void transactions. Read the others "
-            + "from the old region's topics.\n")
+          "The export has only \(void) of the \(listed) messages of void transactions. The others were trimmed, or are "
+            + "in regions with an earlier release, or in unlisted topics.\n")
       }
     }
     let ending: [Int] = all.indices.filter { (deliver || discard) && (!scope.all || all[$0].lateMessages == .hold) }
@@ -91,9 +96,13 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
     var (count, void): (Int, Int) = (0, 0)
     do {
       for divergence in all {
+        let outcomes: [String: Bool] = (divergence.voidTransactions ?? []).reduce(into: [:]) {
+          $0[$1.id] = $1.wasCommitted
+        }
         try await divergence.read(in: mesh) { region, topic, entries in
           for entry in entries {
-            let messages = try ExportedMessage.all(in: entry, of: topic, region: region)
+            var messages: [ExportedMessage] = try ExportedMessage.all(in: entry, of: topic, region: region)
+            for index in messages.indices { messages[index].wasCommitted = entry.transaction.flatMap { outcomes[$0] } }
             let bytes: [UInt8] = try messages.flatMap { try JSONOutput.line($0) + [UInt8(ascii: "\n")] }
             guard Output.write(bytes, to: descriptor) else { throw failure() }
             count += messages.count

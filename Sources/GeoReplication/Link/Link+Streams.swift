@@ -9,6 +9,8 @@ import PulsarClient
 import PulsarWire
 
 extension Link {
+  private var producerName: String { "pulsar.repl.\(region)-->\(remote)" }
+
   /// Finds the remote broker that owns a topic and connects to it. Call it on `loop`; the result is on `loop`.
   /// In a Pulsar cluster, it also creates the partitioned topic of a partition.
   ///
@@ -132,7 +134,7 @@ extension Link {
     command.topic = topic.description
     command.producerID = producerID
     command.requestID = connection.makeID()
-    command.producerName = "pulsar.repl.\(region)-->\(remote)"
+    command.producerName = producerName
     command.userProvidedProducerName = true
     if connection.peer != nil {
       command.meridianStream.region = region
@@ -202,6 +204,8 @@ extension Link {
     var command = ProtoCommandGetOrCreateSchema()
     command.requestID = connection.makeID()
     command.topic = topic.description
+    // By this name, Pulsar 5 exempts replicators from `isAllowAutoUpdateSchema`.
+    command.producerName = producerName
     command.schema.name = topic.partitionedTopic.localName
     command.schema.type = schema.type
     command.schema.schemaData = .init(schema.data)

@@ -30,6 +30,23 @@ package struct LinkProbe: Sendable {
     return reply
   }
 
+  /// The other region's partition count of each topic: 0 for a non-partitioned topic, nil for a missing one.
+  package func partitions(of topics: [TopicName]) async throws -> [Int?] {
+    let endpoint: Link.Endpoint = try await link.currentEndpoint()
+    var counts: [Int?] = []
+    try await connected(to: endpoint.target.address, endpoint) { connection in
+      let cluster: PulsarCluster = PulsarCluster(link: link, ownConnection: connection)
+      guard try await cluster.reportsMissingTopics() else {
+        throw LinkError("its release would create the topics that it is asked about")
+      }
+      counts = try await topics.concurrentMap(atOnce: 128) { topic in
+        try Task.checkCancellation()
+        return try await cluster.partitions(of: topic)
+      }
+    }
+    return counts
+  }
+
   /// Connects to every address of the cluster record, and checks that this region is admitted to the namespaces.
   /// - Returns: what failed; empty if replication can work.
   package func check(_ namespaces: [NamespaceName]) async -> [LinkFault] {

@@ -68,9 +68,12 @@ struct PolicyMirror {
   }
 
   private func read(_ events: TopicName, _ client: PulsarClient) async throws -> PulsarPolicyLog {
-    var log: PulsarPolicyLog = PulsarPolicyLog(of: cluster.name)
     var codecs: [[UInt8]: AvroCodec] = [:]
     let reader: Reader = try await client.compactedReader(topic: events.description)
+    let latest: AvroCodec? = try await cluster.schema(of: events, version: []).map {
+      try AvroCodec(schema: Array($0.schemaData))
+    }
+    var log = PulsarPolicyLog(of: cluster.name, schema: latest)
     while try await reader.hasMessageAvailable() {
       guard let message = try await reader.next(timeout: cluster.link.configuration.requestTimeout) else {
         throw PulsarClientError.timeout("reading \(events) timed out")
@@ -85,7 +88,9 @@ struct PolicyMirror {
         own ?? PolicyStamp(timeMs: message.publishTimeMs, region: message.replicatedFrom ?? cluster.name)
       do {
         let value: JSONValue? = payload.isEmpty ? nil : try codecs[version]?.decode(payload)
-        if let event = try PulsarPolicyEvent(key: message.key, value: value, in: namespace, stamp: stamp) {
+        if let event = try PulsarPolicyEvent(
+          key: message.key, value: value, schema: codecs[version] ?? latest, in: namespace, stamp: stamp)
+        {
           log.append(event, isFromMeridian: own != nil)
         }
       } catch {

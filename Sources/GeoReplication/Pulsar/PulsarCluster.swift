@@ -14,6 +14,8 @@ struct PulsarCluster: Sendable {
   }
 
   let link: Link
+  /// Used instead of the link's connections. It must be on the link's loop.
+  var ownConnection: PulsarConnection?
 
   var name: String { link.remote }
 
@@ -83,6 +85,7 @@ struct PulsarCluster: Sendable {
   }
 
   private func connection() async throws -> PulsarConnection {
+    if let ownConnection { return ownConnection }
     let (endpoint, connections): (Link.Endpoint, LinkConnections) = try link.entrance(on: link.eventLoop)
     return try await link.eventLoop.perform {
       connections.connection(to: endpoint.answeringHost ?? endpoint.target.address, options: endpoint.options)

@@ -15,9 +15,11 @@ struct PulsarPolicyLog {
   }
 
   private let cluster: String
+  /// The latest, with which events are written.
+  private let schema: AvroCodec?
   private var last: [TopicName: (event: PulsarPolicyEvent, isFromMeridian: Bool)] = [:]
 
-  init(of cluster: String) { self.cluster = cluster }
+  init(of cluster: String, schema: AvroCodec? = nil) { (self.cluster, self.schema) = (cluster, schema) }
 
   var topics: [TopicName] { Array(last.keys) }
 
@@ -44,7 +46,7 @@ struct PulsarPolicyLog {
     if let remote, remote.event.stamp >= local.stamp, !isAppliedDeletion {
       return remote.isFromMeridian || remote.event.stamp == local.stamp ? nil : .adopt(remote.event)
     }
-    var fields: PulsarPolicyFields = remote?.event.fields ?? PulsarPolicyFields()
+    var fields = PulsarPolicyFields(remote?.event.fields.values ?? [:], schema: schema)
     guard (try? fields.applied(to: local.policies, from: cluster)) != local.policies else { return nil }
     try fields.update(from: local.policies, for: cluster)
     return .publish(PulsarPolicyEvent(topic: topic, fields: fields, stamp: local.stamp))

@@ -6,6 +6,7 @@ extension Finding {
     case certificate, certificateRenewal, gap, loss, relayedLoss, blockedRelay, quorumState, backlogLimit
     case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift, missingClients
     case epochs, stalledConsumer, autoFailover, lagTarget, bottleneck, diskSpace
+    case abandonedTransaction, refusedReplicator
     /// From an old report. The certificate may have been renewed since, so it is part of no verdict.
     case lastKnownCertificate
     /// A rebuilt region does not admit clients yet.
@@ -16,7 +17,7 @@ extension Finding {
     case members, etcd
 
     // Before a failover.
-    case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary
+    case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary, transactionQuorum
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
     case clientAddress, credentials, application, openTransactions, noTransactions, crossNamespaceTransactions

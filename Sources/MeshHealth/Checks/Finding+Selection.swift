@@ -12,7 +12,7 @@ extension [Finding] {
       onlyNamespaces ? .namespaceLag : .linkLag, .report, .epochs, .canary, .certificate, .certificateRenewal, .gap,
       .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
-      .autoFailover, .lagTarget)
+      .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator)
     return counted.map(\.severity.verdict).max() ?? .ok
   }
 
@@ -22,6 +22,8 @@ extension [Finding] {
   }
 
   func headline(of code: Finding.Code) -> String? { with(code).compactMap(\.headline).first }
+
+  var stalledTopics: [Finding] { with(.abandonedTransaction, .refusedReplicator) }
 
   var autoFailoverHeadline: String? { with(.autoFailover).worstFirst.first?.headline }
 

@@ -20,6 +20,7 @@ extension Finding {
     all += LinkChecks(lag: facts.lag, thresholds: thresholds).findings
     all += NamespaceChecks(lag: facts.lag, thresholds: thresholds).findings
     all += LoadChecks(lag: facts.lag).findings
+    all += StalledTopicChecks(lag: facts.lag).findings
     all += facts.lag.autoFailover.flatMap(\.findings)
     all += MessageIDChecks(lag: facts.lag, statuses: facts.statuses).findings
     all += ConfigurationChecks(statuses: facts.statuses, policies: facts.inspection?.policies ?? [:]).findings

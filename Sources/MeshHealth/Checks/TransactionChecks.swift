@@ -4,6 +4,7 @@ import Statistics
 package struct TransactionChecks {
   /// The threshold of the shipped alert.
   package static let heldBackSeconds: Int = 600
+  static let abortWarning: String = "Aborting loses its messages, including output that Flink has checkpointed."
   private static let listed: Int = 10
 
   let subject: Finding.Subject
@@ -45,7 +46,7 @@ package struct TransactionChecks {
       .heldBackTopic, .warning, of: subject,
       "transaction \(row.id) has held back \(longest.topic)\(others) for \(Humanize.seconds(longest.seconds))",
       remedy: "Run `meridian transactions show \(row.id)`. If no application will end it, run `meridian transactions "
-        + "abort \(row.id)`.")
+        + "abort \(row.id)`. \(Self.abortWarning)")
   }
 
   private func unchecked(_ text: String) -> Finding {

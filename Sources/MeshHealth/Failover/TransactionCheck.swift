@@ -38,7 +38,7 @@ struct TransactionCheck: Sendable {
         voided, .warning, "would be voided by \(target)", remedy: "Their commits fail, so clients must repeat them."),
       finding(adopted, .notice, "would be adopted by \(target), where clients can commit or abort them"),
     ]
-    return [incapableTarget, crossing].compactMap { $0 } + open.compactMap { $0 }
+    return [incapableTarget, crossing].compactMap { $0 } + (open + [missingQuorum]).compactMap { $0 }
   }
 
   private var incapableTarget: Finding? {
@@ -49,6 +49,17 @@ struct TransactionCheck: Sendable {
     return Finding(
       .noTransactions, .critical, of: subject, "the namespace uses transactions, and \(target) would refuse them",
       remedy: "Upgrade the brokers of \(target) if necessary, and set transactionCoordinatorEnabled=true there.")
+  }
+
+  private var missingQuorum: Finding? {
+    guard incapableTarget == nil, quorum.map({ $0.maxLagMs == 0 && $0.regions > 1 }) != true else { return nil }
+    return Finding(
+      .transactionQuorum, .warning, of: subject,
+      "the namespace uses transactions without a synchronous quorum, so a forced failover voids the open ones, and "
+        + "Flink loses output that it has checkpointed",
+      remedy:
+        "For exactly-once output, run `meridian namespaces set-replication-quorum \(namespace) --regions 2` while "
+        + "a region is active and a standby is up.")
   }
 
   private var crossing: Finding? {

@@ -1,4 +1,5 @@
 import Catalog
+import Statistics
 
 /// What `meridian lag --json` prints; docs/reference/lag-output.md describes every field.
 public struct LagDocument: Encodable, Sendable {
@@ -26,6 +27,8 @@ public struct LagDocument: Encodable, Sendable {
   let destinationGaps: [DestinationGaps]?
   let quorums: [RegionQuorum]?
   let missingClients: [ClientArrival]?
+  let abandonedTransactions: [AbandonedTransaction]?
+  let refusedReplicators: [ReplicatorRefusal]?
   let subscriptions: MeshSubscriptions?
 
   /// The document of one moment.
@@ -44,6 +47,8 @@ public struct LagDocument: Encodable, Sendable {
     destinationGaps = lag.destinationGaps.isEmpty ? nil : lag.destinationGaps
     quorums = lag.quorums.isEmpty ? nil : lag.quorums
     missingClients = lag.missingClients.isEmpty ? nil : lag.missingClients
+    abandonedTransactions = lag.abandonedTransactions.isEmpty ? nil : lag.abandonedTransactions
+    refusedReplicators = lag.refusedReplicators.isEmpty ? nil : lag.refusedReplicators
     subscriptions = lag.subscriptions
   }
 }

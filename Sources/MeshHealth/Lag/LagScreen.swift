@@ -74,14 +74,14 @@ public struct LagScreen: Sendable {
     let news: [String] = [
       lag.losslessTakeover,
       findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
-      findings.canaryHeadline,
+      findings.stalledTopics.first?.headline, findings.canaryHeadline,
       sentences.headline, subscriptions?.headline,
     ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
     let notices: [String] = (subscriptions?.notices ?? []) + sentences.notices
     let sections: [[String]] = [
       wrap(headline) + escaped(sentences.summary), escaped(sentences.autoFailover), escaped(sentences.clients),
-      escaped(sentences.pauses),
+      escaped(sentences.stalledTopics), escaped(sentences.pauses),
       escaped(sentences.canaries),
       escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
       escaped(sentences.epochs), escaped(sentences.load),
@@ -105,6 +105,7 @@ public struct LagScreen: Sendable {
     parts += sentences.lacking.map { "\($0) is missing messages" }
     if let election = findings.autoFailoverHeadline { parts.append(election) }
     if let clients = findings.headline(of: .missingClients) { parts.append(clients) }
+    if let stalled = findings.stalledTopics.first?.headline { parts.append(stalled) }
     if let quorumHeadline { parts.append(quorumHeadline) }
     if let canaries = findings.canaryHeadline { parts.append(canaries) }
     if let limitHeadline { parts.append(limitHeadline) }

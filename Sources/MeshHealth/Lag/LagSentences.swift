@@ -68,6 +68,8 @@ struct LagSentences {
 
   var clients: [String] { limited(findings.with(.missingClients)) { ["CLIENTS: \($0.text).", $0.remedy] } }
 
+  var stalledTopics: [String] { limited(findings.stalledTopics) { ["STALLED: \($0.text).", $0.remedy] } }
+
   var quorums: [String] {
     limited(findings.with(.quorumState).filter { $0.headline != nil }) { ["QUORUM: \($0.sentences)"] }
   }

@@ -118,6 +118,8 @@ public struct MeshLag: Sendable, Equatable {
   /// By region. A tenant's view has none, because they name other tenants.
   var loads: [String: RegionLoad] = [:]
   var missingClients: [ClientArrival] = []
+  var abandonedTransactions: [AbandonedTransaction] = []
+  var refusedReplicators: [ReplicatorRefusal] = []
   /// The last report that the mesh has of each silent region whose figures here come from this machine's memory.
   var meshReports: [String: RegionStatus] = [:]
   /// Nil unless they were asked for.
@@ -147,6 +149,9 @@ public struct MeshLag: Sendable, Equatable {
         return $0.from == link.from && (awaited.isEmpty || awaited.contains(link.to))
       }
       copy.missingClients = missingClients.filter { $0.region == link.to }
+      copy.abandonedTransactions = abandonedTransactions.filter { $0.region == link.to }
+      // A Pulsar cluster reports no link of its own.
+      copy.refusedReplicators = refusedReplicators.filter { Set([$0.from, $0.to]) == [link.from, link.to] }
       copy.autoFailover = autoFailover.filter { $0.voters.contains(link.from) && $0.voters.contains(link.to) }
       copy.notices = notices.filter { $0.region == link.to }
       copy.silentSources = silentSources.filter { $0.from == link.from && $0.to == link.to }
@@ -163,6 +168,8 @@ public struct MeshLag: Sendable, Equatable {
       copy.withheld.removeAll { $0.namespace != namespace }
       copy.quorums.removeAll { $0.quorum.namespace != namespace }
       copy.missingClients.removeAll { $0.namespace.description != namespace }
+      copy.abandonedTransactions.removeAll { $0.namespace != namespace }
+      copy.refusedReplicators.removeAll { $0.namespace != namespace }
       copy.notices.removeAll { $0.namespace != namespace }
       let sources = Set(copy.relevantLinks.map(\.from))
       copy.regions.removeAll { !$0.wasAsked && $0.ageSeconds != nil && !sources.contains($0.name) }

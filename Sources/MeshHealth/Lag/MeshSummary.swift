@@ -43,7 +43,7 @@ package struct MeshSummary {
     let kinds: [String?] = [
       findings.with(.linkLag, .canary).atLeast(.warning).isEmpty ? nil : sentences.headline, sentences.losses.first,
       lag.losslessTakeover, findings.autoFailoverHeadline, findings.headline(of: .missingClients),
-      findings.headline(of: .quorumState),
+      findings.headline(of: .quorumState), findings.stalledTopics.first?.headline,
       findings.headline(of: .backlogLimit), findings.headline(of: .lagTarget),
       findings.headline(of: .epochs),
       findings.canaryHeadline,

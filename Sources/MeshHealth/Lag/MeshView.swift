@@ -170,6 +170,8 @@ package struct MeshView: Sendable {
     lag.blockedRelays = blockedRelays
     lag.destinationGaps = DestinationGaps.all(in: members)
     lag.missingClients = currentStatuses.flatMap { $0.missingClients ?? [] }
+    lag.abandonedTransactions = currentStatuses.flatMap { $0.abandonedTransactions ?? [] }
+    lag.refusedReplicators = currentStatuses.flatMap { $0.refusedReplicators ?? [] }
     lag.quorums = RegionQuorum.all(in: members)
     if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }
     (lag.losses, lag.notices, lag.silentSources) = (losses, retentionNotices, silentSources)

@@ -25,6 +25,7 @@ struct MeshProblem: Encodable {
     case .canary where finding.severity > .notice: "The canary of \(finding.subject.link) is \(finding.text)."
     case .loss, .relayedLoss, .blockedRelay, .gap, .missingClients: finding.sentences
     case .quorumState where finding.headline != nil: "QUORUM: \(finding.sentences)"
+    case .abandonedTransaction, .refusedReplicator: "STALLED: \(finding.sentences)"
     case .backlogLimit: "BACKLOG LIMIT: \(finding.text)."
     case .bottleneck, .diskSpace: "In \(finding.subject.link), \(finding.sentences)"
     case .epochs, .autoFailover, .lagTarget: finding.sentences

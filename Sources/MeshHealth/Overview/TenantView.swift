@@ -41,6 +41,8 @@ struct TenantView {
     lag.blockedRelays = all.blockedRelays.filter { shows($0.namespace) }
     lag.destinationGaps = all.destinationGaps.filter { shows($0.gaps.namespace ?? "") }
     lag.missingClients = all.missingClients.filter { shows($0.namespace.description) }
+    lag.abandonedTransactions = all.abandonedTransactions.filter { shows($0.namespace) }
+    lag.refusedReplicators = all.refusedReplicators.filter { shows($0.namespace) }
     lag.quorums = all.quorums.filter { shows($0.quorum.namespace) }
     return lag
   }

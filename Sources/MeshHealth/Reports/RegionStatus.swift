@@ -26,6 +26,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var blockedRelays: [BlockedRelay]?
   /// Nil if there are none.
   package var stalledConsumers: [StalledConsumer]?
+  package var abandonedTransactions: [AbandonedTransaction]?
+  package var refusedReplicators: [ReplicatorRefusal]?
   /// True while a rebuilt region is closed to clients.
   package var isClosed: Bool?
   /// The failovers to this region whose clients have not all arrived. Nil if there are none.
@@ -63,6 +65,10 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     for blocked in blockedRelays ?? [] {
       regions += [blocked.origin, blocked.to]
       names.append(blocked.namespace)
+    }
+    names += (refusedReplicators ?? []).map(\.namespace)
+    guard (abandonedTransactions ?? []).allSatisfy({ $0.id.allSatisfy("0123456789:".contains) }) else {
+      throw PolicyError(.badRequest, "Lag report contains an invalid transaction ID")
     }
     guard regions.allSatisfy(NamespaceName.isValidPart),
       names.allSatisfy({ (try? NamespaceName($0)) != nil })
@@ -119,6 +125,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     acceptedGaps = acceptedGaps.map { [region] in Array($0.filter { $0.reporter != region }.prefix(limit)) }
     unservedCursors = Array(unservedCursors.prefix(limit))
     stalledConsumers = stalledConsumers.map { Array($0.prefix(limit)) }
+    abandonedTransactions = abandonedTransactions.map { Array($0.prefix(limit)) }
+    refusedReplicators = refusedReplicators.map { Array($0.prefix(limit)) }
     for index in origins.indices { origins[index].keepNewestMarks(limit) }
     for index in contacts.indices {
       // The oldest times are kept, so that their minimum stays true.

@@ -1,3 +1,4 @@
+import Bytes
 import Catalog
 import EventLoops
 import Failover
@@ -32,6 +33,7 @@ package struct FailoverDivergence: Encodable, Sendable {
   package private(set) var transactionProblem: String?
   /// The topics of each lost region that has answered, including those that have only transactions.
   private var scanned: [(region: String, topics: [TopicDivergence])] = []
+  private var verdicts: TransactionVerdicts = .init()
 
   /// Whether every region has answered.
   package var isKnown: Bool { transactionProblem == nil && regions.allSatisfy { $0.problem == nil } }
@@ -68,7 +70,6 @@ package struct FailoverDivergence: Encodable, Sendable {
         regions.append(Region(name: name, problem: "\(error)"))
       }
     }
-    var verdicts: TransactionVerdicts = TransactionVerdicts()
     if survey.states[active]?.hasTransactions == true {
       var request: DivergenceRequest = DivergenceRequest(epoch: home.epoch, topics: [])
       request.wantsVerdicts = true
@@ -84,14 +85,16 @@ package struct FailoverDivergence: Encodable, Sendable {
     if !open.isEmpty { openTransactions = open.sorted() }
   }
 
-  /// Reads the entries page by page, in the order in which each topic stored them: the late messages, and those of the
-  /// void transactions that the lost region has committed, from the topics in which its marker follows the cut.
+  /// Reads the entries page by page: first those of void transactions, and then the late messages, each in stored order.
   package func read(
     in mesh: FailoverMesh, _ take: (_ region: String, _ topic: String, [DivergencePage.Entry]) throws -> Void
   ) async throws {
     let committed: Set<String> = Set((voidTransactions ?? []).filter { $0.wasCommitted == true }.map(\.id))
+    let done: [Name: Set<String>] = try await readVoid(committed: committed, in: mesh, take)
     for (region, topics) in scanned {
       for topic in topics {
+        // An earlier release gives these only among its late messages.
+        let committed: Set<String> = committed.subtracting(done[Name(topic.topic)] ?? [])
         let wanted: [TopicDivergence.Transaction] = (topic.transactions ?? []).filter { committed.contains($0.id) }
         guard topic.hasMessages || !wanted.isEmpty else { continue }
         let starts: [Position] = wanted.compactMap(\.first).map {
@@ -109,6 +112,30 @@ package struct FailoverDivergence: Encodable, Sendable {
         }
       }
     }
+  }
+
+  /// Returns the transactions that it has read of each topic.
+  private func readVoid(
+    committed: Set<String>, in mesh: FailoverMesh, _ take: (String, String, [DivergencePage.Entry]) throws -> Void
+  ) async throws -> [Name: Set<String>] {
+    var (wanted, read): ([Name: Set<String>], [Name: Set<String>]) = ([:], [:])
+    for void in voidTransactions ?? [] {
+      for topic in void.topics { wanted[Name(topic), default: []].insert(void.id) }
+    }
+    for (topic, ids) in wanted.sorted(by: { $0.key < $1.key }) {
+      let reader = VoidReader(of: try TopicName(topic.text)) { try await mesh.region($0).client.voidPage($1) }
+      var sources: [(region: String, transactions: Set<String>)] = scanned.map { ($0.region, ids) }
+      // A lost region of any release gives all of a committed transaction, and the active region has only a part.
+      let arrived: Set<String> = ids.subtracting(committed).filter {
+        verdicts.void[$0]?.topics.contains(topic.text) == true
+      }
+      if let active { sources.append((active, arrived)) }
+      try await reader.read(from: sources) { region, entries in
+        read[topic, default: []].formUnion(entries.compactMap(\.transaction))
+        try take(region, topic.text, entries)
+      }
+    }
+    return read
   }
 
   /// For a release that cannot answer in batches.

@@ -114,6 +114,10 @@ extension RegionClient: DivergenceSite {
   package func answer(_ request: DivergenceRequest, in namespace: NamespaceName) async throws -> DivergenceAnswer? {
     try await postIfKnown(AdminPath.failover(namespace, "divergence", "batch"), request)
   }
+
+  func voidPage(_ query: VoidQuery) async throws -> VoidPage? {
+    try await postIfKnown(AdminPath.failover(query.topic.namespace, "divergence", "void"), query)
+  }
 }
 
 /// A region that did not answer when the command started. It is not asked again, so that it delays no step.

@@ -3576,11 +3576,15 @@ public struct ProtoCommandGetOrCreateSchema: Message {
   public var schema: ProtoSchema { get { _schema?.value ?? ProtoSchema() } set { _schema = Boxed(newValue) } }
   public var hasSchema: Bool { _schema != nil }
   public mutating func clearSchema() { _schema = nil }
+  public var producerName: String { get { _producerName ?? "" } set { _producerName = newValue } }
+  public var hasProducerName: Bool { _producerName != nil }
+  public mutating func clearProducerName() { _producerName = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _requestID: UInt64?
   private var _topic: String?
   private var _schema: Boxed<ProtoSchema>?
+  private var _producerName: String?
 
   public var missingField: String? {
     if _requestID == nil { return "CommandGetOrCreateSchema.request_id" }
@@ -3596,6 +3600,7 @@ public struct ProtoCommandGetOrCreateSchema: Message {
       case 8: _requestID = try reader.uint64()
       case 18: _topic = try reader.byteString().text
       case 26: try reader.message(&_schema)
+      case 34: _producerName = try reader.byteString().text
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -3604,6 +3609,7 @@ public struct ProtoCommandGetOrCreateSchema: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.string(34, _producerName)
     writer.message(26, _schema)
     writer.string(18, _topic)
     writer.uint64(8, _requestID)

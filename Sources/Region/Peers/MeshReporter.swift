@@ -186,6 +186,8 @@ package final class MeshReporter: MeshReporting {
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
     status.unservedCursors = surveys.flatMap(\.unservedCursors)
     status.stalledConsumers = StalledConsumer.longest(of: surveys.flatMap { $0.stalledConsumers ?? [] })
+    status.abandonedTransactions = AbandonedTransaction.listed(surveys.flatMap { $0.abandonedTransactions ?? [] })
+    status.refusedReplicators = ReplicatorRefusal.listed(surveys.flatMap { $0.refusedReplicators ?? [] })
     status.addSafeguards(of: surveys)
     status.votes = votes
     status.load = RegionLoad(uniting: ([own] + parts).compactMap(\.load))

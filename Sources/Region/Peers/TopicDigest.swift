@@ -51,6 +51,7 @@ struct TopicDigest: Sendable {
     let isNotable: Bool =
       !inventory.copies.isEmpty || inventory.quorum != nil || !inventory.relays.isEmpty
       || !inventory.inboundGaps.isEmpty || !inventory.stalledConsumers.isEmpty || !inventory.unservedCursors.isEmpty
+      || !inventory.inheritedTransactions.isEmpty
     if isNotable { notable.append(inventory) }
     func count(in sums: inout Sums) {
       sums.count.topics += 1

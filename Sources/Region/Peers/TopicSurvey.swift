@@ -26,6 +26,8 @@ final class TopicSurvey: Sendable {
     var blockedRelays: [BlockedRelay]?
     var inboundGaps: [InboundGaps]?
     var stalledConsumers: [StalledConsumer]?
+    var abandonedTransactions: [AbandonedTransaction]?
+    var refusedReplicators: [ReplicatorRefusal]?
     var clients: [String: ClientCount]?
   }
 
@@ -72,6 +74,7 @@ final class TopicSurvey: Sendable {
   private let broker: Broker
   private let counter: MissingMessageCounter
   private let calm: NIOLockedValueBox<Calm?> = NIOLockedValueBox(nil)
+  private let abandonment: NIOLockedValueBox<AbandonmentWatch> = NIOLockedValueBox(AbandonmentWatch())
 
   init(of broker: Broker, logger: Logger) {
     self.broker = broker
@@ -113,6 +116,10 @@ final class TopicSurvey: Sendable {
     result.inboundGaps = InboundGaps.uniting(
       loaded.notable.flatMap(\.inboundGaps) + broker.inventory.idleInboundGaps + broker.deleter.localDeletions.gaps)
     result.stalledConsumers = StalledConsumer.longest(of: loaded.notable.flatMap(\.stalledConsumers))
+    result.abandonedTransactions = abandonment.withLockedValue {
+      $0.abandoned(among: loaded.notable.flatMap(\.inheritedTransactions), now: start)
+    }
+    result.refusedReplicators = broker.replicatorRefusals.current(in: broker.policies.localCluster)
     result.blockedRelays = BlockedRelay.uniting(
       loaded.notable.flatMap { topic in
         topic.relays.compactMap { BlockedRelay($0, of: topic.name, in: broker.policies.localCluster) }

@@ -9,6 +9,14 @@ package struct AvroCodec: Sendable {
 
   package init(schema: [UInt8]) throws { document = try AvroParser.parse(JSON.decode(JSONValue.self, from: schema)) }
 
+  /// Whether any record of the schema has this field.
+  func hasField(_ name: String) -> Bool {
+    document.types.values.contains { type in
+      guard case .record(let fields, _) = type else { return false }
+      return fields.contains { $0.name.text == name }
+    }
+  }
+
   /// A union becomes the value of its branch. Null fields of records are left out.
   package func decode(_ bytes: [UInt8]) throws(BrokerError) -> JSONValue {
     var reader: AvroReader = AvroReader(document: document, rest: bytes[...])

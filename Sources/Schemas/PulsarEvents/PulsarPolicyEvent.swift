@@ -19,7 +19,9 @@ package struct PulsarPolicyEvent: Equatable, Sendable {
 
   /// Nil if the message is not about global policies.
   /// - Parameter value: the decoded payload; nil for a tombstone.
-  package init?(key: String?, value: JSONValue?, in namespace: NamespaceName, stamp: PolicyStamp) throws(BrokerError) {
+  package init?(
+    key: String?, value: JSONValue?, schema: AvroCodec? = nil, in namespace: NamespaceName, stamp: PolicyStamp
+  ) throws(BrokerError) {
     let key: String = key ?? ""
     let event: NameMap<JSONValue> = value?.eventFields ?? [:]
     let policies: NameMap<JSONValue> = event["topicPoliciesEvent"]?.eventFields["policies"]?.eventFields ?? [:]
@@ -31,7 +33,7 @@ package struct PulsarPolicyEvent: Equatable, Sendable {
     guard topic.namespace == namespace else { throw .badRequest("topic \(topic) is not in namespace \(namespace)") }
     guard Self.validTimesMs.contains(stamp.timeMs) else { throw .badRequest("invalid event time \(stamp.timeMs)") }
     let isDeletion: Bool = event["actionType"] == .string("DELETE")
-    self.init(topic: topic, fields: PulsarPolicyFields(isDeletion ? [:] : policies), stamp: stamp)
+    self.init(topic: topic, fields: PulsarPolicyFields(isDeletion ? [:] : policies, schema: schema), stamp: stamp)
   }
 
   package var isDeletion: Bool { fields.values.isEmpty }

@@ -16,14 +16,21 @@ package struct PulsarPolicyFields: Equatable, Sendable {
     "retentionPolicies", "schemaCompatibilityStrategy", "schemaValidationEnforced", "subscribeRate",
     "subscriptionDispatchRate", "subscriptionTypesEnabled",
   ]
+  /// Only later releases of Pulsar have these. An event of another release says nothing about them.
+  private static let laterNames: [String] = ["subscriptionExpirationTimeInMinutes"]
   private static let delayNames: [(own: String, pulsar: String)] = [
     ("active", "delayedDeliveryEnabled"), ("tickTime", "delayedDeliveryTickTimeMillis"),
     ("maxDeliveryDelayInMillis", "delayedDeliveryMaxDelayInMillis"),
   ]
 
   package private(set) var values: NameMap<JSONValue>
+  private let knownNames: [String]
 
-  package init(_ values: NameMap<JSONValue> = [:]) { self.values = values }
+  /// - Parameter schema: that of the cluster's events; nil if it is unknown.
+  package init(_ values: NameMap<JSONValue> = [:], schema: AvroCodec? = nil) {
+    self.values = values
+    knownNames = Self.sameNames + Self.laterNames.filter { schema?.hasField($0) == true }
+  }
 
   /// The policies that are set, although ``PolicyTable`` lets no other cluster set them.
   package var refusedKeys: [String] {
@@ -34,7 +41,7 @@ package struct PulsarPolicyFields: Equatable, Sendable {
   /// `local`, with every shared policy as the Pulsar cluster `cluster` has it.
   package func applied(to local: TopicPolicies, from cluster: String) throws -> TopicPolicies {
     var own: NameMap<JSONValue> = try Self.convert(local)
-    for name in Self.names(sharedBy: local, with: cluster) { own[name] = values[name]?.unlessEmpty }
+    for name in names(sharedBy: local, with: cluster) { own[name] = values[name]?.unlessEmpty }
     own["backlogQuotaMap"] = values["backLogQuotaMap"]?.unlessEmpty
     var delay: NameMap<JSONValue> = [:]
     for name in Self.delayNames { delay[name.own] = values[name.pulsar] }
@@ -50,7 +57,7 @@ package struct PulsarPolicyFields: Equatable, Sendable {
   /// Replaces every shared policy with that of `local`.
   package mutating func update(from local: TopicPolicies, for cluster: String) throws {
     let own: NameMap<JSONValue> = try Self.convert(local)
-    for name in Self.names(sharedBy: local, with: cluster) { values[name] = own[name] }
+    for name in names(sharedBy: local, with: cluster) { values[name] = own[name] }
     for name in Self.delayNames { values[name.pulsar] = own["delayedDelivery"]?.eventFields[name.own] }
     // Pulsar expects its collections to be empty rather than null.
     values["subscriptionTypesEnabled"] = own["subscriptionTypesEnabled"] ?? .array([])
@@ -61,8 +68,8 @@ package struct PulsarPolicyFields: Equatable, Sendable {
   }
 
   /// Pulsar deletes a topic whose replication clusters leave it out, so such a list stays in Meridian.
-  private static func names(sharedBy local: TopicPolicies, with cluster: String) -> [String] {
-    local.replicationClusters?.contains(cluster) == false ? sameNames : sameNames + ["replicationClusters"]
+  private func names(sharedBy local: TopicPolicies, with cluster: String) -> [String] {
+    local.replicationClusters?.contains(cluster) == false ? knownNames : knownNames + ["replicationClusters"]
   }
 
   private static func convert<Result: Decodable>(_ value: some Encodable) throws -> Result {

@@ -52,7 +52,9 @@ package struct SchemaAdmission: Sendable {
   }
 
   package func register(_ schema: SchemaDefinition, from source: SchemaSource) async throws -> SchemaRecord {
-    try await schemas.register(topic, schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate)
+    try await schemas.register(
+      topic, schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate,
+      exemptsPulsar: policies.applied[PolicyTable.shared.isAllowAutoUpdateSchemaWithReplicator])
   }
 }
 

@@ -35,6 +35,8 @@ package struct TopicInventory: Sendable {
   package var quorum: ReplicationQuorumStats?
   package var relays: [RelayStats] = []
   package var stalledConsumers: [StalledConsumer] = []
+  /// They count as abandoned once they stop changing.
+  package var inheritedTransactions: [AbandonedTransaction] = []
 }
 
 /// How many of the messages that a topic stores from one origin are missing in other regions.
@@ -84,6 +86,7 @@ extension Topic {
     inventory.quorum = quorumStats
     inventory.relays = relayStats
     inventory.stalledConsumers = StalledConsumer.all(in: self)
+    inventory.inheritedTransactions = inheritedTransactions
     let durable = subscriptions.values.count { $0.isDurable }
     for region in sharedPolicies.value.plan.remoteClusters where durable > 0 {
       let copies = subscriptionSync.copies(in: region)

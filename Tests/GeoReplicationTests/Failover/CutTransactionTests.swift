@@ -102,6 +102,14 @@ import Topics
       #expect(void.map(\.messages) == [2] && void.map(\.wasCommitted) == [true])
       let page = try await lost.divergentEntries(of: topic, after: .earliest)
       #expect(page.entries.map(\.transaction) == [void.first?.id, void.first?.id, nil])
+      let reader = VoidReader(of: topic) { try await mesh[$0].broker.failover.voidPage($1) }
+      for (regions, expected) in [(["eu"], ["eu"]), (["eu", "us"], ["us", "us"])] {
+        var read: [String] = []
+        try await reader.read(from: regions.map { ($0, Set(void.map(\.id))) }) { region, entries in
+          read += entries.map { _ in region }
+        }
+        #expect(read == expected)
+      }
 
       _ = try await coordinator(mesh).endHold(discarding: false)
       await eventually {

@@ -97,6 +97,20 @@ private func parse<Value: Decodable>(_ text: String) throws -> Value {
     #expect(try fields.applied(to: own, from: "java") == own)
   }
 
+  @Test(arguments: [true, false]) func anExpiryCrossesOnlyIfPulsarHasThatPolicy(hasIt: Bool) throws {
+    let name = "subscriptionExpirationTimeInMinutes"
+    let text =
+      #"{"type": "record", "name": "R", "fields": [{"name": "\#(hasIt ? name : "x")", "type": ["null", "int"]}]}"#
+    let (schema, own) = (try AvroCodec(schema: Array(text.utf8)), try local(#"{"\#(name)": 55}"#, at: 5))
+    let unset = try PulsarPolicyFields(schema: schema).applied(to: own.policies, from: "java")
+    #expect(unset.subscriptionExpirationTimeMinutes == (hasIt ? nil : 55))
+    let step = try PulsarPolicyLog(of: "java", schema: schema).step(for: topic, local: own)
+    #expect((step != nil) == hasIt)
+    guard case .publish(let written)? = step else { return }
+    let read = PulsarPolicyFields(written.fields.values, schema: schema)
+    #expect(try read.applied(to: TopicPolicies(), from: "java") == own.policies)
+  }
+
   @Test func theLaterChangeWinsAndIsWrittenOnce() throws {
     var log = PulsarPolicyLog(of: "java")
     #expect(try log.step(for: topic, local: local("{}", at: 5)) == nil)

@@ -14,6 +14,7 @@ final class Lookout: @unchecked Sendable {
     let topic: Topic
     var last: Position?
     var isBusy: Bool = false
+    var hasCheckedExport: Bool = false
 
     init(_ topic: Topic) { self.topic = topic }
   }
@@ -116,6 +117,13 @@ final class Lookout: @unchecked Sendable {
       parts: topic.transactions.parts,
       hasPendingAcknowledgements: topic.subscriptions[Bank.subscription]?.pendingAcknowledgements?.isEmpty == false,
       backlog: Int(log.cursors[Bank.subscription]?.backlogEntries ?? 0))
+    if !load.hasCheckedExport, let id = topic.inventory.inheritedTransactions.map(\.id).min(),
+      let part = topic.transactions.parts.first(where: { "\($0.id)" == id })
+    {
+      load.hasCheckedExport = true
+      let check = VoidExportCheck(topic: topic, part: part, witness: books.witness)
+      Task(on: topic.eventLoop) { await check.run() }
+    }
     if topic.name == Bank.sink { checkExpiry(of: log, in: region) }
     let from: Position = load.last.map { Position(ledgerID: $0.ledgerID, entryID: $0.entryID + 1) } ?? .earliest
     guard log.entryCount(from: from, through: log.lastVisible) > 0 else { return load.isBusy = false }
