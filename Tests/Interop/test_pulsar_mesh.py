@@ -153,6 +153,21 @@ def test_partitioned_topics_are_usable_on_the_other_side(mixed):
     soon(lambda: legacy.admin("GET", f"non-{ns.topics}/live/partitions")["partitions"] == 2)
 
 
+def test_partitions_are_compared_on_request(mixed):
+    us, legacy = mixed.us, mixed.legacy
+    ns, route = Namespace("compare", us, legacy), "replication?compareTopicPartitions=true"
+    for topic in "t", "missing":
+        us.admin("PUT", f"{ns.topics}/{topic}/partitions", 2)
+    legacy.admin("PUT", f"{ns.topics}/t")
+    for path in ns.path, f"{ns.topics}/t":
+        assert "/t has 2 in us and 0 in legacy." in us.admin("POST", f"{path}/{route}", ns.names, ok=(409,))["reason"]
+    assert us.admin("GET", f"{ns.path}/replication") == ["us"] and ns.partitions(legacy, "missing") is None
+    us.admin("DELETE", f"{ns.topics}/t/partitions")
+    us.admin("PUT", f"{ns.topics}/t")
+    answer = us.call("POST", f"{ns.path}/{route}", ns.names)
+    assert answer.status_code == 204 and "Warning" not in answer.headers
+
+
 def test_local_only_partitions_wait_for_the_operator(mixed):
     ns = Namespace("local", mixed.us, mixed.legacy).replicate()
     payloads, before = set(), None

@@ -214,7 +214,36 @@ def entries(site, topic):
     return site.admin("GET", f"{topic.replace('://', '/')}/internalStats")["numberOfEntries"]
 
 
-def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, connect):
+def exported(sites, file, *options):
+    assert "has only" not in cli(sites, f"failover divergence {ORDERS} --export={file}", *options)
+    lines = map(json.loads, file.read_text().splitlines())
+    return [(line["payload"], line.get("transaction"), line.get("wasCommitted")) for line in lines]
+
+
+def test_a_replicated_transaction_that_a_failover_voids_is_exported(sites, connect, tmp_path):
+    us, eu = sites.all
+    topic = f"persistent://{ORDERS}/output"
+    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
+    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    client = connect(us)
+    assert client.abort(client.begin(topic, b"aborted")) is None
+    # More than one page.
+    void = client.begin(topic, *(b"%d" % number for number in range(520)), timeout_ms=600_000)
+    eventually(lambda: entries(eu, topic) == entries(us, topic))
+    assert "transactions without a synchronous quorum" in sites.run("failover", "plan", ORDERS, "--to=eu", code=None)
+    us.kill()
+    cli(sites, f"failover run {ORDERS} --to=eu --force --yes --timeout=3s")
+    assert connect(eu).visible(topic) == []
+
+    expected = [(str(number), f"{void.high}:{void.low}", None) for number in range(520)]
+    assert "--partial" in sites.run("failover", "divergence", ORDERS, f"--export={tmp_path}/none", code=1)
+    assert exported(sites, tmp_path / "partial", "--partial") == expected
+    us.start()
+    eventually(lambda: cli(sites, f"failover divergence {ORDERS}"), 60, every=0.5)
+    assert exported(sites, tmp_path / "whole") == expected
+
+
+def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, connect, tmp_path):
     us, eu = sites.all
     debits, credits = (f"persistent://{ORDERS}/{name}" for name in ("debits", "credits"))
     cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
@@ -241,6 +270,7 @@ def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, conn
     (void,) = divergence["voidTransactions"]
     assert (void["id"], void["wasCommitted"], void["messages"]) == (f"{torn.high}:{torn.low}", True, 2)
     assert [topic["messages"] for topic in divergence["regions"][0]["topics"]] == [1, 1]
+    assert exported(sites, tmp_path / "late") == [("torn", void["id"], True)] * 2 + [("plain", None, None)] * 2
     cli(sites, f"failover divergence {ORDERS} --deliver")
     for topic, reader in readers.items():
         assert client.receive_until(reader, b"plain") == []

@@ -68,8 +68,9 @@ extension VoidPage {
       let data: String = withData ? Data(entry.payload.readableBytesView).base64EncodedString() : ""
       return entries.append(DivergencePage.Entry(position: entry.position, data: data, transaction: id))
     }
-    // A resume record repeats the begin with another sequence ID.
-    if metadata.facts.sequenceID == 0, case .begin? = TransactionRecord(decoding: header.payload, markerType: type) {
+    if !TransactionRecord.isResume(metadata),
+      case .begin? = TransactionRecord(decoding: header.payload, markerType: type)
+    {
       begun.append(id)
     }
   }

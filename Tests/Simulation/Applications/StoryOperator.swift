@@ -197,7 +197,11 @@ final class StoryOperator: @unchecked Sendable {
   func complaint() throws -> String? {
     let lag: MeshLag = try lag()
     guard lag.verdict() != .ok else { return nil }
-    return Finding.all(in: HealthFacts(lag)).filter { $0.severity > .notice }.map(\.text).joined(separator: "; ")
+    // The bank holds a checkpoint open on purpose, which does not excuse a failover that fails.
+    let faults: [Finding] = Finding.all(in: HealthFacts(lag)).filter {
+      $0.severity > .notice && $0.code != .abandonedTransaction
+    }
+    return faults.isEmpty ? nil : faults.map(\.text).joined(separator: "; ")
   }
 
   private func lag() throws -> MeshLag {
