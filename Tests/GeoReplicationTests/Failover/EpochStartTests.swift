@@ -79,6 +79,7 @@ import TopicLog
 
   /// `us` is active, and both regions have its two messages.
   private func begin(_ mesh: GeoMesh) async throws -> (us: SubscriptionCopy, eu: SubscriptionCopy) {
+    for region in mesh.regions { try await region.useOwnLedgerIDs() }
     let (us, eu) = (try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]))
     try await failOver(mesh, to: "us")
     try await us.producer.send(2)

@@ -72,6 +72,7 @@ import Testing
 
   @Test func aMessageIDOfTheOtherSpokeIsTranslated() async throws {
     try await GeoMesh.with(GeoMesh.hub) { mesh in
+      for region in mesh.regions { try await region.useOwnLedgerIDs() }
       let (us, eu) = (try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]))
       try await SubscriptionCopy(mesh["ap"]).producer.send(3)
       for copy in [us, eu] { await copy.wait(entries: 3) }

@@ -83,6 +83,9 @@ final class GeoRegion: Sendable {
     return now
   }
 
+  /// Gives the region its own range of ledger IDs, as in production. Without one, no message ID counts as foreign.
+  func useOwnLedgerIDs() async throws { try await LedgerNumbers.begin(incarnation: incarnation, in: store) }
+
   /// Starts the broker and its replication.
   func start() async throws {
     let policies = try await PolicyStore.open(metadata: store, localCluster: name, logger: logger)
