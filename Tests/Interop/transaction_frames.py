@@ -38,10 +38,10 @@ def position(message_id):
 class Client:
     """One connection with at most one request in flight. Requests return the error's code, or None."""
 
-    def __init__(self, port, token=""):
+    def __init__(self, port, token="", library=None):
         self.wire, self.ids = wire.Wire(port), itertools.count(1)
         self.entries, self.producers, self.sequences = collections.defaultdict(collections.deque), {}, itertools.count()
-        assert self.ask(wire.greeting(token))[0] == wire.CONNECTED
+        assert self.ask(wire.greeting(token, library))[0] == wire.CONNECTED
 
     def close(self):
         self.wire.close()

@@ -37,8 +37,9 @@ def send(payload, metadata=None, sequence=0):
     return frame(SEND, {1: 0, 2: sequence}, sized(message({1: "p", 2: sequence, 3: 1} | (metadata or {}))) + payload)
 
 
-def greeting(token=""):
-    return frame(CONNECT, {1: "test", 3: token, 4: 21, 5: "token"})
+def greeting(token="", library=None):
+    """With the version of a library, it also offers to refresh the token."""
+    return frame(CONNECT, {1: "test", 3: token, 4: 21, 5: "token"} | ({1: library, 10: {1: 1}} if library else {}))
 
 
 class Wire:

@@ -12,7 +12,7 @@ import Testing
   }
 
   @Test func onlyGoAndRustAreRouted() {
-    let schemes = ["Pulsar Go v0.20.0", "pulsar-rs-v6.9.1", "Pulsar-Java-v4.0.8", "DotPulsar"].map { version in
+    let schemes = ["Pulsar-Go-v0.20.0", "pulsar-rs-v6.9.1", "Pulsar-Java-v4.0.8", "DotPulsar"].map { version in
       var connect = ProtoCommandConnect.with { ($0.clientVersion, $0.meridianRoutingScheme) = (version, "pulsar") }
       connect.offerRouting(isTLS: true)
       return connect.meridianRoutingScheme

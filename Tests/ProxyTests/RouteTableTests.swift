@@ -59,6 +59,31 @@ import Testing
     #expect(passed == [[false, false, true, true], [false, false, true, false], [true, true, true, false]])
   }
 
+  @Test func headsAgreeWithTheEncoderAndSurviveDamage() throws {
+    var state: UInt64 = 1
+    func random() -> UInt64 {
+      state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+      return state >> (state >> 58)
+    }
+    for _ in 0..<500 {
+      let (id, request) = (random(), random())
+      let samples: [(ProtoBaseCommand, FrameHead.Handle?)] = [
+        (.init(ProtoCommandCloseProducer.with { ($0.producerID, $0.requestID) = (id, request) }), .producer(id)),
+        (.init(ProtoCommandSeek.with { ($0.consumerID, $0.requestID) = (id, request) }), .consumer(id)),
+        (.error(request, .serviceNotReady, String(repeating: "x", count: Int(id % 300))), nil),
+      ]
+      for (command, handle) in samples {
+        var bytes = command.frame.withUnsafeReadableBytes { Array($0) }
+        let head = try FrameHead(of: ByteBuffer(bytes: bytes + bytes))
+        #expect(head.size == bytes.count && head.type == command.type && head.handle == handle)
+        let index = 4 + Int(random() % UInt64(bytes.count - 4))
+        #expect(throws: PulsarWireError.self) { try FrameHead(of: ByteBuffer(bytes: Array(bytes[..<index]))) }
+        bytes[index] = UInt8(truncatingIfNeeded: random())
+        if let damaged = try? FrameHead(of: ByteBuffer(bytes: bytes)) { #expect(damaged.size == bytes.count) }
+      }
+    }
+  }
+
   @Test func aTruncatedCommandIsAnError() {
     #expect(throws: PulsarWireError.self) { try head(.send, body: [8]) }
   }

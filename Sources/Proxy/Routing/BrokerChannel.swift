@@ -20,9 +20,9 @@ final class BrokerChannel: @unchecked Sendable {
   private(set) var isOpen: Bool = false
   /// The requests that need an error if the channel does not open.
   private(set) var waitingRequests: [UInt64] = []
-  private var waiting = ByteBuffer()
+  private var waiting: ByteBuffer = .init()
   /// Replicated messages and topic lists can exceed the limit for clients.
-  private var decoder = PulsarFrameDecoder(maxMessageSize: Int(Int32.max), maxCommandSize: Int(Int32.max))
+  private var decoder: PulsarFrameDecoder = .init(maxMessageSize: Int(Int32.max), maxCommandSize: Int(Int32.max))
   private var answerDeadline: NIODeadline? = .now() + openingTimeout
 
   init(_ number: RouteTable.Channel, to broker: BrokerSession.ID) { (self.number, self.broker) = (number, broker) }

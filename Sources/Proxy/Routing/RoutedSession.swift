@@ -26,12 +26,12 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
   private let client: Connection
   private var greeting: ProtoCommandConnect
   private var phase: Phase = .greeting
-  private var table = RouteTable()
+  private var table: RouteTable = .init()
   private var channels: [BrokerChannel] = []
   private var lastChannel: RouteTable.Channel = RouteTable.first
-  private var decoder = PulsarFrameDecoder()
+  private var decoder: PulsarFrameDecoder = .init()
   /// Whole frames of the client that have not been passed on.
-  private var unrouted = ByteBuffer()
+  private var unrouted: ByteBuffer = .init()
   private var timer: Scheduled<Void>?
 
   /// The owner of both connections must pass their events on.

@@ -12,7 +12,7 @@ package enum ClientFamily: Hashable, CaseIterable, Sendable {
   package init(version: String) {
     if ["Pulsar-CPP", "Pulsar-Python", "Pulsar-Node"].contains(where: version.hasPrefix) {
       self = .cPlusPlus
-    } else if version.hasPrefix("Pulsar Go") {
+    } else if ["Pulsar Go", "Pulsar-Go"].contains(where: version.hasPrefix) {
       self = .go
     } else if version.hasPrefix("pulsar-rs") || version == "2.0.1-incubating" {
       // Early releases of the crate all send that number.
