@@ -38,7 +38,8 @@ struct TransactionResumption: Sendable {
     guard home.region == topic.localCluster else { return .refused(reason: "this region is not the only active one") }
     let peers: [String] = topic.sharedPolicies.value.plan.remoteClusters.filter(topic.peerHasTransactions).sorted()
     return ResumeRules(
-      lastUndrainedEpoch: topic.lastUndrainedEpoch, peers: peers.map { ($0, topic.peerResumesTransactions($0)) }
+      lastUndrainedEpoch: topic.lastUndrainedEpoch, peers: peers.map { ($0, topic.peerResumesTransactions($0)) },
+      awaitsQuorum: topic.policies.replicationQuorum?.maxLagMs == 0 && topic.quorum?.isSynchronous != true
     ).verdict(on: part)
   }
 

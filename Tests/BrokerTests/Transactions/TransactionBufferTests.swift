@@ -432,6 +432,13 @@ private struct Log {
     #expect(verdict(after: marker(.committed)) == .refused(reason: "it has ended"))
   }
 
+  @Test(arguments: [false, true]) func aSynchronousTransactionWaitsForTheQuorum(isSynchronous: Bool) {
+    var log = Log()
+    log.store(1, begin(atomic: true, synchronous: isSynchronous), from: us, epoch: 1)
+    let verdict = log.buffer.open[id(1)].map(ResumeRules(lastUndrainedEpoch: 0, peers: [], awaitsQuorum: true).verdict)
+    #expect(verdict == (isSynchronous ? .unknown(reason: "the quorum is not in force") : .allowed))
+  }
+
   @Test func resumedMessagesMayOvertakeTheBegin() {
     var log = Log()
     log.store(1, .record(.resume(terms)), from: eu, epoch: 2)

@@ -300,7 +300,7 @@ final class Bank: @unchecked Sendable {
         }
         guard !witness.story.has(.trimming) || books.joinedAt[region.number] == nil,
           let lacking = books.postings.first(where: {
-            $0.topic == topic && $0.isShown(in: region) && !read.contains($0.number)
+            $0.topic == topic && $0.isShown(in: region) && !read.contains($0.number) && !mayBeTrimmed($0)
           })
         else { continue }
         witness.report("R18, readers", "\(reader) lacks \(lacking) of \(lacking.deal?.description ?? "no transaction")")
@@ -309,6 +309,12 @@ final class Bank: @unchecked Sendable {
     for check in Reckoning(books: books, regions: admin.regions, active: active).checks {
       if let text = check.complaint() { witness.report(check.name, text) }
     }
+  }
+
+  /// The archive passes void messages where they are hidden, and its copy follows in the region that kept them.
+  private func mayBeTrimmed(_ posting: Posting) -> Bool {
+    witness.story.has(.trimming) && books.allowsLoss && posting.deal?.metForcedFailover == true
+      && !admin.regions.allSatisfy(posting.isShown)
   }
 
   private var lag: String? {

@@ -78,9 +78,8 @@ final class Books: @unchecked Sendable {
     guard isNew, let deal = posting.deal else { return }
     note(deal, "\(region.name) shows \(posting) at \(position)")
     if deal.ending != .commit { witness.report("R18, aborted", "\(region.name) shows \(posting) of \(deal)") }
-    // History arrives from each origin separately.
-    if deal.isResumed, joinedAt[region.number] ?? .distantPast < deal.openedAt,
-      region.name != story.transactions?.plainPeer,
+    // Another region may get it as history, from each origin separately.
+    if deal.isResumed, deal.writers.contains(region.number),
       let lacking = deal.postings.first(where: { !$0.isStored(in: region) })
     {
       witness.report("R18, resumed", "\(region.name) shows \(posting) before it has \(lacking) of \(deal)")

@@ -17,6 +17,8 @@ struct ResumeRules: Sendable {
   var lastUndrainedEpoch: Int
   /// The regions that get undecided transactions, and whether they support resumed ones; nil while that is not known.
   var peers: [(region: String, resumes: Bool?)]
+  /// Whether the topic's policies have a synchronous quorum that is not in force yet.
+  var awaitsQuorum: Bool = false
 
   func verdict(on part: OpenPart) -> Verdict {
     // A resent message could also arrive late from the lost region, and falsify the marker's count of entries.
@@ -27,6 +29,7 @@ struct ResumeRules: Sendable {
     if let peer = peers.first(where: { $0.resumes == false }) {
       return .refused(reason: "region \(peer.region) runs an earlier release")
     }
+    if awaitsQuorum, part.begin?.isSynchronous == true { return .unknown(reason: "the quorum is not in force") }
     return peers.first { $0.resumes == nil }.map { .unknown(reason: "region \($0.region) has not answered") }
       ?? .allowed
   }
