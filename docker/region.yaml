@@ -140,6 +140,7 @@ x-secrets: &secrets
     CERT_NAMES: "etcd-1,etcd-2,etcd-3,bookie-1,bookie-2,bookie-3,bookie-4,proxy,${REGION}-broker-1,${REGION}-broker-2,\
       broker-1.${REGION}.internal,broker-2.${REGION}.internal${MORE_CERT_NAMES:-}"
     CERT_ADDRESSES: ${CERT_ADDRESSES:-}
+    EXTRA_CERT_NAMES: ${EXTRA_CERT_NAMES:-}
   volumes:
     - authority:/authority
     - etcd-certs:/secrets/etcd

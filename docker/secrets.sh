@@ -9,13 +9,15 @@
 #
 #   CERT_NAMES, CERT_ADDRESSES   host names and IP addresses of the region's processes, separated by commas
 #   ADVERTISED_ADDRESS           the name or address that outside clients connect to
+#   EXTRA_CERT_NAMES             further names or addresses, such as that of a load balancer, separated by commas
 #   CA_NAME                      common name of the root CA, if it has to be created
 #   AUTHORITY, SECRETS           directories to use instead of /authority and /secrets
 set -eu
 
 secrets() {
   meridian secrets "$@" --region="${REGION:?set REGION to the name of the region}" --authority="${AUTHORITY:-/authority}" \
-    --output="${SECRETS:-/secrets}" --host="${CERT_NAMES:+$CERT_NAMES,}${CERT_ADDRESSES:+$CERT_ADDRESSES,}${ADVERTISED_ADDRESS:-localhost}"
+    --output="${SECRETS:-/secrets}" --host="${CERT_NAMES:+$CERT_NAMES,}${CERT_ADDRESSES:+$CERT_ADDRESSES,}${ADVERTISED_ADDRESS:-localhost}" \
+    ${EXTRA_CERT_NAMES:+--host="$EXTRA_CERT_NAMES"}
 }
 
 issue() { secrets issue ${CA_NAME:+--common-name="$CA_NAME"} "$@"; }

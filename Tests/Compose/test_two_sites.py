@@ -130,13 +130,15 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
     assert sites.polled_url("us") == sites.url("us")
     prepared = sites.fail_over("prepare")
     assert "No problems found" in prepared
-    url = re.search(r"pulsar\+ssl://[\d.:]+(,[\d.:]+){3}", prepared)[0]
-    credentials = sites.file("us", "shop.token"), sites.workstation / "all-regions.crt"
+    assert re.search(r"pulsar\+ssl://[\d.:]+(,[\d.:]+){3}", prepared)
+    token = sites.file("us", "shop.token")
+    sites.run("workstation", f"meridian failover client-config acme/orders --token-file {token} --json > setup.json")
+    setup = json.loads((sites.workstation / "setup.json").read_text())
     sites.run(
         "workstation", f"meridian topics create-partitioned-topic acme/orders/orders -p {PARTITIONS} --context us"
     )
 
-    with Shops(sites.workstation, "acme/orders", url, *credentials, rate=10) as shops:
+    with Shops(sites.workstation, "acme/orders", setup, token, rate=10) as shops:
         sites.follow("Back up a Compose site", BACKUP)
         assert (sites.workstation / "us.backup").stat().st_mode & 0o077 == 0
         sites.run("us", "docker/site.sh meridian metadata dump us.dump; grep -q acme/orders us.dump")

@@ -10,6 +10,10 @@ import org.apache.pulsar.client.impl.ControlledClusterFailover;
 public class DrillApplication {
   static volatile boolean stopping;
 
+  static PulsarClient printedClient() throws PulsarClientException {
+    throw new IllegalStateException("printed_java.py puts the printed settings here");
+  }
+
   @SuppressWarnings("unchecked")
   public static void main(String[] args) throws Exception {
     String url = args[0], token = args[1], topic = args[2];
@@ -21,9 +25,9 @@ public class DrillApplication {
       builder.serviceUrl(url);
     }
     Map<String, Object> setup = new Gson().fromJson(System.getenv().getOrDefault("DRILL_SETUP", "{}"), Map.class);
-    if (setup.containsKey("java")) builder.loadConf((Map<String, Object>) setup.get("java"));
     if (setup.containsKey("trustFile")) builder.tlsTrustCertsFilePath((String) setup.get("trustFile"));
-    PulsarClient client = builder.authentication(AuthenticationFactory.token(token)).build();
+    PulsarClient client =
+        setup.containsKey("settings") ? printedClient() : builder.authentication(AuthenticationFactory.token(token)).build();
     if (setup.isEmpty()) run(client, topic, Integer.parseInt(args[3]), Schema.BYTES, String::getBytes);
     else run(client, topic, Integer.parseInt(args[3]), Schema.STRING, text -> text);
   }

@@ -1,5 +1,4 @@
 import com.google.gson.Gson;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Scanner;
@@ -24,27 +23,28 @@ public class ShopApplication {
   GenericSchema<GenericRecord> schema;
   boolean isPaused = true;
 
-  ShopApplication(String url, String tokenFile, String trustFile, String namespace) throws Exception {
+  ShopApplication(String namespace) throws Exception {
     ordersTopic = namespace + "/orders";
     // A table view reads the compacted view only if the name starts with the domain.
     stockTopic = "persistent://" + namespace + "/stock";
-    client = PulsarClient.builder().serviceUrl(url).tlsTrustCertsFilePath(trustFile).enableTlsHostnameVerification(true)
-        .authentication("org.apache.pulsar.client.impl.auth.AuthenticationToken", Path.of(tokenFile).toUri().toString())
-        .connectionTimeout(5, TimeUnit.SECONDS).maxBackoffInterval(5, TimeUnit.SECONDS).keepAliveInterval(10, TimeUnit.SECONDS)
-        .build();
+    client = printedClient();
     consumer = client.newConsumer(Schema.AUTO_CONSUME()).topic(ordersTopic).subscriptionName(NAME)
         .subscriptionType(SubscriptionType.Failover).subscribe();
     stock = producer(stockTopic, Schema.STRING).create();
     view = newView();
   }
 
+  static PulsarClient printedClient() throws PulsarClientException {
+    throw new IllegalStateException("printed_java.py puts the printed settings here");
+  }
+
   public static void main(String[] args) {
     start(() -> {
       Scanner input = new Scanner(System.in);
       input.nextLine();
-      ShopApplication shop = new ShopApplication(args[0], args[1], args[2], args[3]);
+      ShopApplication shop = new ShopApplication(args[0]);
       start(shop::consume);
-      start(() -> shop.produce(Double.parseDouble(args[4])));
+      start(() -> shop.produce(Double.parseDouble(args[1])));
       report("done", Map.of());
       while (input.hasNextLine()) report("done", shop.obey(input.nextLine().split(" ", 2)));
       return null;
@@ -89,26 +89,11 @@ public class ShopApplication {
   Void consume() throws Exception {
     while (true) {
       Message<GenericRecord> message = consumer.receive();
-      GenericRecord record = decode(message);
+      GenericRecord record = message.getValue();
       Map<String, Object> order = new HashMap<>();
       for (Field field : record.getFields()) order.put(field.getName(), record.getField(field));
       report("received", message.getProperty("id"), order);
       consumer.acknowledgeCumulativeAsync(message);
-    }
-  }
-
-  /** The client asks one host of the URL for a schema that it has not seen yet, and does not try another if that host is down. */
-  static <T> T decode(Message<T> message) throws Exception {
-    while (true) {
-      try {
-        return message.getValue();
-      } catch (RuntimeException error) {
-        Throwable cause = error;
-        while (cause != null && !(cause instanceof PulsarClientException)) cause = cause.getCause();
-        if (cause == null) throw error;
-        report("retry", error.toString());
-        Thread.sleep(200);
-      }
     }
   }
 

@@ -12,7 +12,7 @@ from meridian import Mesh, Region  # noqa: E402
 # out, because several virtual machines that start at once starve each other.
 LONGEST_FILES = """
     pulsar_mesh brokers offload faults transactions_failover failover_drills auto_failover_drills docs upgrade functions operator limits failover_clients cli
-    members key_rotation
+    client_libraries members key_rotation
     client_ids observability access tls browser_mesh pulsar_subscriptions refill lag failover_command relays replicated_subscriptions
     transactions_java auto_failover_command upgrade_voters
 """.split()

@@ -7,7 +7,6 @@ import json
 import os
 import pathlib
 import re
-import shutil
 import signal
 import subprocess
 import sys
@@ -19,6 +18,7 @@ import requests
 
 from guarded import bearer
 from meridian import BINARY, IS_SANITIZED, eventually, is_running, quiet
+from printed_java import HAS_JAVA, java_command
 from processes import run
 from topology import Topology
 
@@ -27,18 +27,7 @@ IS_FULL = os.environ.get("MERIDIAN_DRILLS") == "full"
 RATE, PARTITIONS = (500, 4) if IS_FULL else (4 if IS_SANITIZED else 50, 2)
 NAMESPACE = "demo/orders"
 SUBSCRIPTIONS = ("cumulative", "shared")
-CLIENTS = {"python": [sys.executable, HERE / "drill_application.py"]}
-if "PULSAR_HOME" in os.environ and shutil.which("java"):
-    jars = os.environ["PULSAR_HOME"] + "/lib/*"
-    CLIENTS["java"] = [
-        "java",
-        "-Xmx256m",
-        "-XX:TieredStopAtLevel=1",
-        "-XX:+UseSerialGC",
-        "-cp",
-        jars,
-        HERE / "DrillApplication.java",
-    ]
+CLIENTS = ["python", "java"] if HAS_JAVA else ["python"]
 
 
 class Application:
@@ -48,8 +37,11 @@ class Application:
         """The name begins with the language, as in `java` or `java-default`."""
         self.name, self.topic = name, f"persistent://{namespace}/{name}"
         self.events = collections.defaultdict(dict)
+        program = [sys.executable, HERE / "drill_application.py"]
+        if name.startswith("java"):
+            program = java_command("DrillApplication.java", directory, setup or {})
         with open(directory / f"{name}.log", "w") as log:
-            command = [*CLIENTS[name.split("-")[0]], url, token, self.topic, str(rate), *failover_url]
+            command = [*program, url, token, self.topic, str(rate), *failover_url]
             environment = os.environ | {"DRILL_SETUP": json.dumps(setup or {})}
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log}
             self.process = subprocess.Popen(command, cwd=directory, env=environment, text=True, **pipes)

@@ -4,10 +4,8 @@ import collections
 import dataclasses
 import datetime
 import json
-import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import threading
@@ -15,13 +13,12 @@ import time
 
 import pulsar
 
+from printed_java import HAS_JAVA, java_command
+
 HERE = pathlib.Path(__file__).resolve().parent
 PARTITIONS, MOST_FIELDS, DEFAULT = 2, 64, -1
 # The C++ library's table view recurses for each message that is already queued, and thousands overflow the default stack.
-COMMANDS = {"python": ["prlimit", f"--stack={512 << 20}:", sys.executable, HERE / "shop_application.py"]}
-if "PULSAR_HOME" in os.environ and shutil.which("java"):
-    options = "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.level=INFO".split()
-    COMMANDS["java"] = ["java", *options, "-cp", os.environ["PULSAR_HOME"] + "/lib/*", HERE / "ShopApplication.java"]
+PYTHON = ["prlimit", f"--stack={512 << 20}:", sys.executable, HERE / "shop_application.py"]
 
 
 def schema(size):
@@ -45,11 +42,11 @@ class Sale:
 
 
 class Shop:
-    def __init__(self, name, directory, arguments):
+    def __init__(self, name, directory, command):
         self.name, self.sales, self.received, self.answers, self.errors = name, [], [], [], []
         self.log = directory / f"{name}.log"
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        self.process = subprocess.Popen([*COMMANDS[name], *map(str, arguments)], cwd=directory, text=True, **pipes)
+        self.process = subprocess.Popen(list(map(str, command)), cwd=directory, text=True, **pipes)
         threading.Thread(target=self._read, daemon=True).start()
 
     def _read(self):
@@ -73,14 +70,18 @@ class Shop:
 class Shops:
     """The namespace needs deduplication, retention, and the topic `orders` with PARTITIONS partitions."""
 
-    def __init__(self, directory, namespace, url, token_file, trust_file, rate=4, timeout=180):
+    def __init__(self, directory, namespace, setup, token_file, rate=4, timeout=180):
+        """`setup` is the output of `failover client-config --json`, with the absolute path of `token_file`."""
         self._directory, self._namespace, self._timeout = directory, namespace, timeout
-        self._connection, self._rate = (url, token_file, trust_file), rate
+        self._connection, self._rate = (setup["serviceUrl"], token_file, setup["trustFile"]), rate
+        self._commands = {"python": [*PYTHON, *self._connection]}
+        if HAS_JAVA:
+            self._commands["java"] = java_command("ShopApplication.java", directory, setup, "-Dlog4j2.level=INFO")
         self._shops, self._evolutions, self._stored, self._summary = [], 0, [], ""
 
     def __enter__(self):
-        arguments = [*self._connection, self._namespace, self._rate]
-        self._shops = [Shop(name, self._directory, arguments) for name in COMMANDS]
+        arguments = [self._namespace, self._rate]
+        self._shops = [Shop(name, self._directory, command + arguments) for name, command in self._commands.items()]
         try:
             for shop in self._shops:
                 # Python's consumer registers this as version 0, which no message uses.
@@ -156,7 +157,7 @@ class Shops:
     def _describe(self, sales):
         stored, decoded = set(self._stored), sum(len(shop.received) for shop in self._shops)
         return (
-            f"{' and '.join(COMMANDS)} sent {len(sales):,} orders with {len({len(s.order) for s in sales.values()})} schemas, "
+            f"{' and '.join(self._commands)} sent {len(sales):,} orders with {len({len(s.order) for s in sales.values()})} schemas, "
             f"and decoded {decoded:,} correctly ({decoded - sum(len(dict(s.received)) for s in self._shops):,} redelivered). "
             f"Forced failovers put {sum(sale.may_be_late for sale in sales.values()):,} at risk: "
             f"{len(sales) - len(stored):,} were lost with a wiped region, and {len(self._stored) - len(stored):,} stored twice."

@@ -62,11 +62,11 @@ class Applications:
         """`stack` ends them."""
         for topic in ("orders", "python"):
             shell.run(f"meridian topics create-partitioned-topic {NAMESPACE}/{topic} --partitions {PARTITIONS}")
-        setup = shell.json(f"meridian failover client-config {NAMESPACE} --token-file shop.token --json")
-        files = shell.directory / "shop.token", shell.directory / setup["trustFile"]
+        token = shell.directory / "shop.token"
+        setup = shell.json(f"meridian failover client-config {NAMESPACE} --token-file {token} --json")
         directory = shell.directory / "shops"
         directory.mkdir()
-        self.shops = stack.enter_context(Shops(directory, NAMESPACE, setup["serviceUrl"], *files, timeout=TIMEOUT))
+        self.shops = stack.enter_context(Shops(directory, NAMESPACE, setup, token, timeout=TIMEOUT))
         self.numbers = Numbers(shell.directory, setup)
         stack.callback(self.numbers.close)
         self.numbers.await_progress()

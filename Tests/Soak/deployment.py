@@ -55,7 +55,7 @@ class SecuredCluster(Cluster):
                 listeners.append(f"from-{peer}:pulsar+ssl://127.0.0.1:{ports[broker]}")
             self.commands[broker] += [
                 f"--cluster={name}",
-                f"--public-urls={self.url}",
+                f"--public-urls={self.url},{address('https', self.https_ports)}",
                 f"--admin-tls-port={self.https_ports[broker]}",
                 f"--advertised-listeners={','.join(listeners)}",
             ]

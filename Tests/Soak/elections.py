@@ -32,12 +32,12 @@ class Elections:
         for region in mesh.REGIONS:
             deployment.repeat(f"namespaces set-replication-quorum {NAMESPACE} --regions 2 --context {region}")
         self._enable()
-        setup = json.loads(deployment.repeat(f"failover client-config {NAMESPACE} --json"))
         directory = deployment.directory / "auto"
         directory.mkdir()
-        (directory / "app.token").write_text(home.app_token)
-        connection = setup["serviceUrl"], directory / "app.token", setup["trustFile"]
-        self.shops = Shops(directory, NAMESPACE, *connection, rate=2, timeout=deployment.timeout)
+        token = directory / "app.token"
+        token.write_text(home.app_token)
+        setup = json.loads(deployment.repeat(f"failover client-config {NAMESPACE} --token-file {token} --json"))
+        self.shops = Shops(directory, NAMESPACE, setup, token, rate=2, timeout=deployment.timeout)
         self.pipeline = Pipeline(NAMESPACE, *self._address(self._active), workers=1, interval=1)
         return self.shops
 

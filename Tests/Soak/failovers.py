@@ -26,11 +26,10 @@ class Failovers:
         deployment.admin(home, "POST", f"namespaces/{NAMESPACE}/permissions/app", ["produce", "consume"])
         deployment.admin(home, "PUT", f"persistent/{NAMESPACE}/orders/partitions", PARTITIONS)
         self._move(self._active)
-        setup = json.loads(self._deployment.repeat(f"failover client-config {NAMESPACE} --json"))
         token = deployment.directory / "app.token"
         token.write_text(home.app_token)
-        connection = setup["serviceUrl"], token, setup["trustFile"]
-        self.shops = Shops(deployment.directory, NAMESPACE, *connection, rate=2, timeout=deployment.timeout)
+        setup = json.loads(deployment.repeat(f"failover client-config {NAMESPACE} --token-file {token} --json"))
+        self.shops = Shops(deployment.directory, NAMESPACE, setup, token, rate=2, timeout=deployment.timeout)
         return self.shops
 
     def inject(self, fault):
