@@ -23,8 +23,7 @@ class PublicSite(MonitoredSite):
     """Its public address is its proxy, or both of its brokers."""
 
     def __init__(self, directory, name, has_proxy):
-        # A broker that was killed waits for its old session to expire.
-        super().__init__(directory / name, name, "metadataStoreSessionTimeoutMillis=6000\n")
+        super().__init__(directory / name, name)
         self.commands["etcd"].remove("--unsafe-no-fsync")
         brokers = ["broker-1", "broker-2"]
         public = ["proxy"] if has_proxy else brokers
