@@ -8,7 +8,6 @@ MERIDIAN_FRAMEWORKS has the compiled Go and Rust applications. They take URL TOP
 """
 
 import collections
-import ctypes.util
 import itertools
 import lzma
 import os
@@ -22,7 +21,9 @@ from balancer import HAPROXY
 from meridian import eventually
 from printed_java import HAS_JAVA, java_command
 
-FRAMEWORKS, NSS_WRAPPER = os.environ.get("MERIDIAN_FRAMEWORKS"), ctypes.util.find_library("nss_wrapper")
+FRAMEWORKS = os.environ.get("MERIDIAN_FRAMEWORKS")
+# Lets one process resolve the shared name.
+NSS_WRAPPER = next(pathlib.Path("/usr/lib").glob("*/libnss_wrapper.so"), None)
 SHARED_NAME, TIMEOUT = "pulsar.meridian.test", 180
 # What a language needs and this machine lacks.
 MISSING = {
