@@ -95,6 +95,10 @@ class KeyedSite(Site):
         openssl("pkey", "-in", self.key, "-pubout", "-out", self.key.with_suffix(".public"))
         self.tokens.clear()
 
+    def der_public_key(self):
+        """As a setting for Pulsar, which does not read PEM."""
+        return "data:;base64," + "".join(self.key.with_suffix(".public").read_text().splitlines()[1:-1])
+
     def token(self, role):
         if role not in self.tokens:
             self.tokens[role] = signed(

@@ -16,7 +16,7 @@ from guarded import bearer, with_tokens
 from meridian import eventually
 from processes import Cluster
 from pulsar_programs import BYTE_BUDDY, HOME, Programs, WebSocket
-from sites import Sites
+from sites import KeyedSite, Sites
 
 pytestmark = pytest.mark.skipif(
     not (HOME.exists() and BYTE_BUDDY and shutil.which("javac")), reason="needs PULSAR_HOME, Byte Buddy and javac"
@@ -28,20 +28,25 @@ STRING = {"typeClassName": "java.lang.String"}
 
 @pytest.fixture(scope="module")
 def java(tmp_path_factory):
-    """The programs run next to `us`. The sites have their own CAs and accept the same tokens."""
+    """The programs run next to `us`. The sites have their own CAs and list each other's token keys."""
     directory = tmp_path_factory.mktemp("functions")
     sites = Sites(
-        directory, brokerDeduplicationEnabled=True, defaultRetentionTimeInMinutes=-1, defaultRetentionSizeInMB=-1
+        directory,
+        kind=KeyedSite,
+        brokerDeduplicationEnabled=True,
+        defaultRetentionTimeInMinutes=-1,
+        defaultRetentionSizeInMB=-1,
     )
     us, eu = sites.all
-    eu.settings["tokenSecretKey"] += "," + us.settings["tokenSecretKey"]
+    keys = ",".join(site.settings["tokenPublicKey"] for site in sites.all)
+    us.settings["tokenPublicKey"] = eu.settings["tokenPublicKey"] = keys
     (directory / "both.crt").write_text("".join(pathlib.Path(site.ca).read_text() for site in sites.all))
     java = Programs(directory, us, str(directory / "both.crt"))
     us.settings["functionWorkerWebServiceURL"] = java.worker_url
     us.settings["functionWorkerMetadataServiceUri"] = java.package_store
     with sites as java.sites, java:
         sites.run("join", "us", "eu", "--namespace=acme/app")
-        sites.run("replication", "enable", "acme/app", "--regions=us,eu", "--subscriptions")
+        sites.run("replication", "enable", "acme/app", "--regions=us,eu", "--subscriptions", "--share-credentials")
         for site in sites.all:
             site.admin("POST", "namespaces/acme/app/permissions/app", ["produce", "consume"])
         for role in ("deployer", "unlisted"):
@@ -86,6 +91,7 @@ def test_a_large_package_passes_the_proxy_and_its_function_keeps_state(java, tmp
     with zipfile.ZipFile(large, "a") as jar:
         jar.writestr("padding", os.urandom(20 << 20))
     settings = with_tokens(java.site.secret) | {"superUserRoles": "admin", "brokerClientTrustCertsFilePath": java.ca}
+    settings["tokenPublicKey"] = java.site.settings["tokenPublicKey"]
     with Cluster(tmp_path, brokers=1, functionWorkerWebServiceURLTLS=java.worker_url, **settings) as cluster:
         proxy = f"http://127.0.0.1:{cluster.proxy('proxy')[2]}"
         create = (
@@ -146,7 +152,7 @@ class Pipelines(contextlib.ExitStack):
             f"functions create {NAMED} once --jar {self.java.jar} --classname Examples$Exclaim -i {APP}/managed-in"
             f" -o {APP}/managed-out --subs-position Earliest --processing-guarantees EFFECTIVELY_ONCE",
             f"sinks create {NAMED} out --archive file://{self.java.nar} --sink-config {self.file('managed')}"
-            f" -i {APP}/managed-out --subs-position Earliest",
+            f" -i {APP}/managed-out --subs-position Earliest --cleanup-subscription=false",
         ]:
             self.java.admin(line, role="deployer")
 
@@ -190,6 +196,9 @@ def test_functions_connectors_and_websockets_survive_a_restart_a_failover_and_a_
             pipelines.flow_through(target)
     assert json.loads(java.admin(f"functions status {NAMED} once"))["numRunning"] == 1
     java.admin(f"sinks update {NAMED} out --archive file://{java.nar} --parallelism 2")
-    assert us.admin("GET", "/admin/v3/sinks/acme/app/out")["parallelism"] == 2
+    updated = us.admin("GET", "/admin/v3/sinks/acme/app/out")
+    assert (updated["parallelism"], updated["cleanupSubscription"]) == (2, False)
     java.admin(f"sinks delete {NAMED} out")
     assert us.admin("GET", "/admin/v3/sinks/acme/app") == []
+    eventually(lambda: not stats(us, "managed-out")["subscriptions"]["acme/app/out"]["consumers"], within=60)
+    assert "acme/app/out" in stats(eu, "managed-out")["subscriptions"]

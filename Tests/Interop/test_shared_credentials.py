@@ -117,8 +117,40 @@ def test_the_plan_tests_a_token_at_the_standby(sites):
     assert "No problems found" in sites.run(*plan, "--as", shop)
     assert "other may not publish to acme/planned" in sites.run(*plan, "--as", token_file(us, "other"), code=1)
     assert [site.admin("GET", "namespaces/acme/planned/topics") for site in sites.all] == [[], []]
-    with producing(us.tls_url, us.ca, "acme/planned/t", us.token("admin")):
-        assert "admin may not publish to acme/planned/t" in sites.run(*plan)
+
+    tenant = us.admin("GET", "tenants/acme")
+    us.admin("POST", "tenants/acme", tenant | {"adminRoles": ["shop"]})
+    assert "lose their admin rights in eu" in sites.run(*plan, "--strict", "--as", shop, code=1)
+    us.admin("POST", "tenants/acme", tenant)
+
+
+def test_a_superuser_stops_a_planned_failover_until_both_keys_are_listed(tmp_path):
+    def move(target, *flags, code=0):
+        return " ".join(sites.run("failover", "run", "acme/work", f"--to={target}", "--yes", *flags, code=code).split())
+
+    with Sites(tmp_path, kind=KeyedSite) as sites:
+        us, eu = sites.all
+        trust = tmp_path / "both.crt"
+        trust.write_text("".join(Path(site.ca).read_text() for site in sites.all))
+        enable(sites, "acme/work")
+        move("us")
+        with producing(us.tls_url, str(trust), "acme/work/t", us.token("admin")) as producer:
+            assert "admin: its credential is not shared with eu" in move("eu", code=1)
+            enable(sites, "acme/work", "--share-credentials")
+            refusal = move("eu", code=1)
+            assert "admin: a shared credential cannot be a superuser" in refusal and "shares superusers" in refusal
+            for flag in ("--force", "--ignore-problems"):
+                assert "cannot be a superuser" in move("eu", flag, "--dry-run")
+
+            for site, other in ((us, eu), (eu, us)):
+                site.settings["tokenPublicKey"] += "," + other.der_public_key()
+                site.write_settings()
+            eventually(lambda: status(eu, "acme/work", us.token("admin")) == 200)
+            assert "would refuse" not in move("eu")
+            producer.send(b"in eu")
+        # The keys do not help a client certificate.
+        with producing(eu.tls_url, eu.ca, "acme/work/t", certificate(eu.authority, "admin")):
+            assert "cannot be a superuser" in move("us", code=1)
 
 
 @pytest.mark.parametrize(
