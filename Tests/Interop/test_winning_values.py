@@ -93,6 +93,8 @@ def test_a_table_that_receives_an_old_value_again_also_receives_the_new_one(tmp_
         us.stop()
         eu.start()
         sites.run("failover", "run", "acme/orders", "--to", "eu", "--force", "--yes", "--ignore-problems")
+        # The last report of `us` may have counted clients that have closed since.
+        sites.run("failover", "dismiss", "acme/orders", "--yes")
         with contextlib.closing(eu.client()) as client:
             consumer = subscribe(client)
             assert take(consumer) == b"old"
