@@ -140,7 +140,7 @@ def test_exactly_once_output_continues_through_planned_failovers(sites, job, tmp
 @needs_java
 @needs_connector
 @pytest.mark.parametrize("in_lost_region", [100, 0])
-def test_a_checkpoint_of_a_lost_region_repeats_nothing(sites, job, in_lost_region):
+def test_a_checkpoint_of_a_lost_region_repeats_nothing(sites, job, in_lost_region, tmp_path):
     us, eu = sites.all
     count = 200 + in_lost_region
     publish(us, range(200))
@@ -153,7 +153,34 @@ def test_a_checkpoint_of_a_lost_region_repeats_nothing(sites, job, in_lost_regio
     sites.run("namespaces", "remove-replication-quorum", NAMESPACE, "--context=us")
     publish(us, range(count, count + 100))
     with job(INPUT):
+        if not in_lost_region:
+            # No epoch start describes the lost region's copy, so only that region can translate the ID.
+            soon(lambda: "was not issued by region us" in (tmp_path / "flink.log").read_text())
+            assert output(us) == list(range(count))
+            eu.start()
         assert await_output(us, count + 100) == count + 100
+
+
+@needs_java
+@needs_connector
+def test_a_running_job_survives_the_loss_of_its_region(sites, job, tmp_path):
+    def checkpoint():
+        return max(int(file.parent.name[4:]) for file in tmp_path.glob("checkpoints/*/chk-*/_metadata"))
+
+    def is_released():
+        for one in sites.eu.admin("GET", "/meridian/v1/mesh/reports")["local"].get("abandonedTransactions", []):
+            print(sites.run("transactions", "abort", one["id"], "--context=eu", "--yes"))
+        return len(output(sites.eu)) >= count
+
+    with job():
+        count = await_output(sites.us, 100) + 1000
+        sites.us.kill()
+        move(sites, "eu", "--force", "--timeout=3s")
+        last = soon(checkpoint)
+        sites.run("namespaces", "remove-replication-quorum", NAMESPACE, "--context=eu")
+        soon(lambda: checkpoint() > last + 1)
+        soon(is_released)
+        print(f"forced failover: {await_output(sites.eu, count)} numbers, each once")
 
 
 def test_an_abandoned_transaction_is_named_within_a_minute(sites):
