@@ -83,6 +83,7 @@ struct PlannedMove: Sendable {
   private func requireNoProblem(in readiness: Readiness) throws {
     var readiness: Readiness = readiness
     readiness.isUnattended = kind != .migration
+    if case .departure = kind { readiness.leavesFailingRegion = true }
     let problems: [String] = readiness.problems.map(StandbyVerdict.summary)
     guard !problems.isEmpty else { return }
     throw FailoverError(

@@ -126,7 +126,8 @@ struct FailoverChecks {
     let remedy: String =
       "Grant access: meridian namespaces grant-permission \(namespace) --role ROLE --actions ACTIONS --context \(target)"
     add(
-      .critical, .missingGrant, "\(target) would refuse clients that are connected to \(source)", items: clients,
+      isForced || situation.leavesFailingRegion ? .warning : .critical, .missingGrant,
+      "\(target) would refuse clients that are connected to \(source)", items: clients,
       remedy: remedy)
     add(.warning, .missingGrant, "\(target) lacks grants that \(source) has", items: grants, remedy: remedy)
   }

@@ -54,6 +54,8 @@ package struct Readiness: Sendable {
   package var schemas: [SchemaDifference] = []
   /// Whether brokers decide without an operator. What was exempted on purpose, or could not be checked, then stops nothing.
   package var isUnattended: Bool = false
+  /// Whether the active region gives the namespace up. One client without a grant must not keep the others there.
+  package var leavesFailingRegion: Bool = false
   /// Whether an exempted subscription is only a notice, even for an operator.
   package var acceptsExemptions: Bool = false
 

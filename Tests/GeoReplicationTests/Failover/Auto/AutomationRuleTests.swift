@@ -43,6 +43,15 @@ import Testing
     #expect(verdict.findings == [] && verdict.incompleteness == nil)
   }
 
+  @Test(arguments: [(false, false, 1), (true, false, 0), (false, true, 0)])
+  func aMissingGrantKeepsNoClientInAFailingRegion(isForced: Bool, isDeparture: Bool, problems: Int) throws {
+    var readiness = Readiness(try NamespaceName("a/b"), to: "eu", isForced: isForced)
+    readiness.leavesFailingRegion = isDeparture
+    readiness.add(.refusals(clients: ["shop"], grants: []), of: "us")
+    #expect(readiness.findings.map(\.code) == [.missingGrant])
+    #expect(readiness.problems.count == problems)
+  }
+
   @Test func refusedCredentialsStopOnlyAnOperatorsPlannedMove() throws {
     func findings(isForced: Bool = false, isUnattended: Bool = false) throws -> [Finding] {
       var readiness = Readiness(try NamespaceName("a/b"), to: "eu", isForced: isForced)
