@@ -1,6 +1,7 @@
 import Catalog
 import EventLoops
 import Statistics
+import Topics
 
 /// What this broker has recently refused to the replicators of Pulsar clusters. Thread-safe.
 package final class ReplicatorRefusals: Sendable {
@@ -12,34 +13,50 @@ package final class ReplicatorRefusals: Sendable {
     let topic: TopicName
   }
 
-  /// A replicator tries again within a minute, possibly at another broker.
+  private struct Refusal {
+    let reason: String
+    let until: NIODeadline
+    /// Pulsar does not register a refused schema again until it opens a new producer.
+    weak var producer: (any AnyObject & Sendable)?
+
+    func applies(at now: NIODeadline) -> Bool { until > now || producer != nil }
+  }
+
+  /// A replicator without a producer tries again within a minute, possibly at another broker.
   private static let lifetime: TimeAmount = .seconds(150)
   private static let capacity: Int = 100
   private static let longestReason: Int = 300
 
-  private let refused: NIOLockedValueBox<[Key: (reason: String, until: NIODeadline)]> = NIOLockedValueBox([:])
+  private let refused: NIOLockedValueBox<[Key: Refusal]> = NIOLockedValueBox([:])
 
   /// - Parameter reason: nil if the request has succeeded, or is no longer needed.
   package func note(
-    _ request: Request, of topic: TopicName, by cluster: String, reason: String?, now: NIODeadline = .now()
+    _ request: Request, of topic: TopicName, by cluster: String, reason: String?,
+    producer: (any AnyObject & Sendable)? = nil, now: NIODeadline = .now()
   ) {
     let key: Key = Key(request: request, cluster: cluster, topic: request == .creation ? topic.partitionedTopic : topic)
     refused.withLockedValue { refused in
-      refused = refused.filter { $0.value.until > now && $0.key != key }
+      refused = refused.filter { $0.value.applies(at: now) && $0.key != key }
       guard let reason, refused.count < Self.capacity else { return }
-      refused[key] = (String(reason.prefix(Self.longestReason)), now + Self.lifetime)
+      refused[key] = Refusal(
+        reason: String(reason.prefix(Self.longestReason)), until: now + Self.lifetime, producer: producer)
     }
   }
 
-  func note<Version>(registration result: Result<Version, some Error>, in topic: TopicName, by cluster: String) {
+  func note<Version>(
+    registration result: Result<Version, some Error>, in topic: TopicName, by cluster: String,
+    _ producer: TopicProducer?
+  ) {
     guard case .failure(let failure) = result else { return note(.schema, of: topic, by: cluster, reason: nil) }
     let error: BrokerError = BrokerError.wrap(failure)
-    if error.kind == .incompatibleSchema { note(.schema, of: topic, by: cluster, reason: error.message) }
+    if error.kind == .incompatibleSchema {
+      note(.schema, of: topic, by: cluster, reason: error.message, producer: producer)
+    }
   }
 
   package func current(in region: String, now: NIODeadline = .now()) -> [ReplicatorRefusal]? {
     ReplicatorRefusal.listed(
-      refused.withLockedValue { $0 }.filter { $0.value.until > now }.map { key, value in
+      refused.withLockedValue { $0 }.filter { $0.value.applies(at: now) }.map { key, value in
         ReplicatorRefusal(
           from: key.cluster, to: region, namespace: "\(key.topic.namespace)", topic: "\(key.topic)",
           reason: value.reason, remedy: Self.remedy(for: key))

@@ -180,21 +180,21 @@ extension ClientSession {
   }
 
   /// Nil if this connection has no producer on the topic. Only its producer identifies a replicator of Pulsar.
-  private func schemaProducer(on name: String) -> ProducerSpec? {
+  private func schemaProducer(on name: String) -> TopicProducer? {
     let name: TopicName? = try? TopicName(name)
-    var spec: ProducerSpec?
+    var found: TopicProducer?
     for case .open(_, let topic, let producer, _) in producers.values where topic.name == name {
-      spec = producer.spec
+      found = producer
       if producer.spec.schemaSource != .client { break }
     }
-    return spec
+    return found
   }
 
   func handle(_ command: ProtoCommandGetOrCreateSchema) {
     let requestID = command.requestID
-    let producer: ProducerSpec? = replicatorAdmission.isRegion ? nil : schemaProducer(on: command.topic)
-    let source: SchemaSource? = replicatorAdmission.isRegion ? .region : producer?.schemaSource
-    let cluster: String? = producer?.pulsarCluster.flatMap { broker.policies.cachedCluster($0) == nil ? nil : $0 }
+    let producer: TopicProducer? = replicatorAdmission.isRegion ? nil : schemaProducer(on: command.topic)
+    let source: SchemaSource? = replicatorAdmission.isRegion ? .region : producer?.spec.schemaSource
+    let cluster: String? = producer?.spec.pulsarCluster.flatMap { broker.policies.cachedCluster($0) == nil ? nil : $0 }
     let isClient: Bool = source == nil || source == .client
     run(needing: Permission(isClient ? .produce : .replicate, try TopicName(command.topic))) { () -> [UInt8]? in
       let topic: TopicName = try TopicName(command.topic)
@@ -202,7 +202,7 @@ extension ClientSession {
       return try await admission.version(of: SchemaDefinition(command.schema), from: source ?? .client)
     } then: { session, result in
       if let cluster, let topic = try? TopicName(command.topic) {
-        session.broker.replicatorRefusals.note(registration: result, in: topic, by: cluster)
+        session.broker.replicatorRefusals.note(registration: result, in: topic, by: cluster, producer)
       }
       var response = ProtoCommandGetOrCreateSchemaResponse()
       response.requestID = requestID
