@@ -22,6 +22,7 @@ struct AbsenceRules: Sendable {
   private let hasAdvanced: Bool
   private let hasTopic: Bool
   private let compactedThrough: Position
+  private let removedTail: Position
   private let origin: MessageOrigin
   private let isOrigin: Bool
   private let hidden: HiddenMessages
@@ -38,6 +39,7 @@ struct AbsenceRules: Sendable {
     (isOriginAlive, hasTopic) = (survey.copies[origin.region]?.origin == origin, survey.copies[region]?.exists == true)
     (start, retention) = (scan.starts[origin] ?? .latest, scan.retention)
     compactedThrough = scan.compactedThrough[origin] ?? .earliest
+    removedTail = survey.removedTail(of: origin, in: region)
     (self.origin, hidden, lastReleased) = (origin, scan.hidden, survey.lastReleased(by: origin))
     isOrigin = region == origin.region
     readThrough = survey.heldBack.contains(region) ? scan.ends[origin] ?? .earliest : .latest
@@ -82,7 +84,7 @@ struct AbsenceRules: Sendable {
     if let gap = gaps.last(where: { $0.contains(place.position) }) {
       return .difference(.gap, reason: gap.byBacklogLimit == true ? "backlogLimit" : (gap.reason ?? .lost).rawValue)
     }
-    if place.position <= compactedThrough { return .beyondRetention }
+    if place.position <= compactedThrough || isAhead && place.position <= removedTail { return .beyondRetention }
     if isReleased { return isExpired || hasTrimmed ? .beyondRetention : .unprovenDelivery }
     guard duty == .owed else { return .unknownDuty }
     if isAhead, hasAdvanced || isBacklog && place.position > lastReleased {

@@ -87,6 +87,16 @@ struct TopicSurvey: Sendable {
     copies[origin.region].flatMap { $0.origin == origin ? $0.destinations[region] : nil }
   }
 
+  /// After the region's watermark and up to here, the origin's compacted view had nothing to send. No later entry tells
+  /// the region so. The comparison of tables covers these messages.
+  func removedTail(of origin: MessageOrigin, in region: String) -> Position {
+    guard let stream = stream(of: origin, to: region), let passed = stream.passed, let source = copies[origin.region],
+      source.hasCompactedHistory, let horizon = source.table?.horizon,
+      stream.confirmed ?? .earliest <= copies[region]?.watermark(of: origin) ?? .earliest
+    else { return .earliest }
+    return min(passed, horizon, source.retention.trimmedThrough)
+  }
+
   /// Whether equal logs do not prove that `readCompacted` consumers build equal tables.
   ///
   /// - Parameter origins: how many origins have entries. Logs are equal however they interleave them.
