@@ -240,6 +240,12 @@ final class RelayHost: TopicRelay, OwingSender, @unchecked Sendable {
         in: rules.local.region, during: rules.order, hasEntries: topic.watermarks[grant.origin] != nil)
       if topic.noteGaps(gaps, from: grant.origin.region) { epochs.received += 1 }
     }
+    if let order = rules.order, order.purpose == .refill, let target = other.marks[order.region]?.region,
+      target != rules.local, topic.watermarks[target] != nil, topic.epochStarts.noteRefill(of: target)
+    {
+      epochs.received += 1
+      _ = flush()
+    }
     let news: RelayTable.News = table.merge(other, local: rules.local, includes: rules.includes)
     if news.hasEpoch { epochs.received += 1 }
     if news.isUrgent { for neighbor in neighbors { neighbor.markUrgent() } }

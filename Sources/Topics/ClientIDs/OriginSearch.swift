@@ -18,7 +18,7 @@ struct OriginSearch {
   private static let batchSize: Int64 = 16
 
   let local: OriginKey
-  /// The last stored entry of each other Meridian origin.
+  /// The last stored entry of each other Meridian origin, and the last of this one that a refill has returned.
   let watermarks: [ReadPosition.Mark]
   let count: Int64
   /// Limits the batches that are scanned, which only a topic with three or more origins can exhaust.
@@ -29,7 +29,7 @@ struct OriginSearch {
   mutating func describe(_ position: Position, at index: Int64, isEntry: Bool) async throws -> ReadPosition {
     var result = ReadPosition(unread: [.init(local, position)])
     if isEntry { result.entry = try await read(index, 1).first?.mark }
-    for var watermark in watermarks {
+    for var watermark in watermarks where watermark.origin != local {
       let found = try await next(of: watermark.origin, in: index..<count)
       if let mark = found.mark {
         result.unread.append(mark)
@@ -37,6 +37,12 @@ struct OriginSearch {
         watermark.position.entryID += 1
         result.unread.append(watermark)
       }
+    }
+    if watermarks.contains(where: { $0.origin == local }) {
+      // Other regions know the entries that a refill has returned by their old, lower positions.
+      let found = try await next(of: local, in: index..<count, findsRestored: true)
+      let bound: Position = found.index == count ? position : Position(ledgerID: 0, entryID: 0)
+      result.unread[0].position = min(position, found.mark?.position ?? bound)
     }
     return result
   }
@@ -50,7 +56,10 @@ struct OriginSearch {
         guard unread.position <= last.position else { continue }
         start = try await endOfEntries(before: unread, below: first)
       }
-      first = try await next(of: last.origin, in: start..<first) { !$0.isHidden || $0.mark == place.entry }.index
+      let isRestored: Bool = last.origin == local && last.position != .latest
+      first = try await next(of: last.origin, in: start..<first, findsRestored: isRestored) {
+        !$0.isHidden || $0.mark == place.entry
+      }.index
     }
     if hasPulsarEntries { first = try await next(of: nil, in: 0..<first).index }
     guard first < count, let entry = place.entry else { return (first, false) }
@@ -80,7 +89,8 @@ struct OriginSearch {
 
   /// The first entry of an origin. Without one, the end of the range, or the entry at which the budget ran out.
   private mutating func next(
-    of origin: OriginKey?, in range: Range<Int64>, where matches: (Entry) -> Bool = { _ in true }
+    of origin: OriginKey?, in range: Range<Int64>, findsRestored: Bool = false,
+    where matches: (Entry) -> Bool = { _ in true }
   ) async throws -> (
     index: Int64, mark: ReadPosition.Mark?
   ) {
@@ -96,6 +106,8 @@ struct OriginSearch {
       guard batch.allSatisfy({ ($0.mark?.origin == local) != isLocal }), let before = batch.last?.counts else {
         continue
       }
+      // Restored entries count as replicated, and precede the first local one.
+      if findsRestored, before.local == 0 { continue }
       var high = range.upperBound
       // A run often fills the whole range, so the last entry is tried first.
       var probe = high - 1

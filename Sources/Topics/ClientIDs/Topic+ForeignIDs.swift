@@ -43,17 +43,20 @@ extension Topic {
   package func knownReadPosition(at position: Position, of issuer: OriginKey) async throws -> ReadPosition {
     let mark: ReadPosition.Mark = ReadPosition.Mark(issuer, position)
     var place: ReadPosition = ReadPosition(unread: [mark], entry: mark)
-    guard let start = await perform({ $0.epochStarts.last(of: issuer, atOrBefore: position) }),
-      try await isInSameLog(mark, as: start)
-    else { return place }
-    place.unread += start.watermarks.map { ReadPosition.Mark(OriginKey($0.origin), $0.last.successor) }
+    let (start, wasRefilled): (EpochStart?, Bool) = await perform {
+      ($0.epochStarts.last(of: issuer, atOrBefore: position), $0.epochStarts.wasRefilled(issuer))
+    }
+    guard start != nil || wasRefilled else { return place }
+    // Any of the issuer's entries may follow a position in its refilled history.
+    guard try await isInSameLog(mark, as: start) else { return wasRefilled ? ReadPosition(entry: mark) : place }
+    place.unread += (start?.watermarks ?? []).map { ReadPosition.Mark(OriginKey($0.origin), $0.last.successor) }
     return place
   }
 
   /// A region that replaces or restores its copy stores the history again, at later positions. It sends a new start before
-  /// its next entry, so an entry from the same ledger shows that the start still applies.
-  private func isInSameLog(_ mark: ReadPosition.Mark, as start: EpochStart) async throws -> Bool {
-    if start.adjoins(mark.position) { return true }
+  /// its next entry, so an entry from the same ledger shows that the history has ended, and that the start still applies.
+  private func isInSameLog(_ mark: ReadPosition.Mark, as start: EpochStart?) async throws -> Bool {
+    if start?.adjoins(mark.position) == true { return true }
     var search: OriginSearch = try await originSearch().0
     let last: Position? = search.watermarks.first { $0.origin == mark.origin }?.position
     if let last, last.ledgerID == mark.position.ledgerID, last <= mark.position { return true }

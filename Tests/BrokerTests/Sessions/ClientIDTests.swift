@@ -66,6 +66,19 @@ import TopicLog
     }
   }
 
+  @Test func aRestoredEntryIsFoundAmongReplicatedOnes() async throws {
+    let log: [ReadPosition.Mark] = (Int64(0)..<60).map {
+      ReadPosition.Mark(Self.origin($0 == 40 ? 0 : 1), Position(ledgerID: 1, entryID: $0))
+    }
+    let entries: [OriginSearch.Entry] = log.map { OriginSearch.Entry(mark: $0, counts: (0, $0.position.entryID + 1)) }
+    var search = OriginSearch(local: Self.origin(0), watermarks: [log[40], log[59]], count: 60) { index, limit in
+      Array(entries[Int(index)...].prefix(limit))
+    }
+    let place = try await search.describe(Position(ledgerID: 2, entryID: 3), at: 3, isEntry: true)
+    let found = try await search.locate(ReadPosition(unread: [log[40], log[59]]), hasPulsarEntries: false)
+    #expect(place.unread == [log[40], log[3]] && found.index == 40)
+  }
+
   /// Three regions publish and replicate in a random order. A reader moves from region 0 to region 1.
   @Test func aTranslatedPositionIsTheFirstUnreadEntryOrAnEarlierOne() async throws {
     for seed in UInt64(0)..<150 {

@@ -121,6 +121,22 @@ import TopicLog
     }
   }
 
+  @Test(arguments: [["us-eu"], GeoMesh.hub])
+  func anIDInRefilledHistorySkipsNothing(links: [String]) async throws {
+    try await GeoMesh.with(links) { mesh in
+      let (us, eu) = try await begin(mesh)
+      try await mesh.refill("us", topic: us.name, replaces: true)
+      try await TestProducer("new", to: us.name, in: mesh["us"]).send(2)
+      await eu.wait(entries: 4)
+      let ids: [Position] = try await us.entries().map(\.position)
+      #expect(try await read(from: ids[1], in: eu) == ["us-1", "new-0", "new-1"])
+      try await mesh.kill("us")
+      try await mesh.restart("eu")
+      #expect(try await read(from: ids[1], in: eu) == ["us-0", "us-1", "new-0", "new-1"])
+      #expect(try await read(from: ids[3], in: eu) == ["new-1"])
+    }
+  }
+
   @Test func aLateMessageIsNotSkippedUnlessItIsWithdrawn() async throws {
     try await GeoMesh.with(["us-eu"]) { mesh in
       let (us, eu) = try await begin(mesh)
