@@ -80,6 +80,9 @@ class LibraryApplication:
         """Java continues with a schema that its consumer has to download."""
         print(file=self._process.stdin, flush=True)
 
+    def await_start(self):
+        self._await(lambda: self.sent, "has started")
+
     def await_flow(self, since):
         """Waits for a receipt and a delivery of enough consecutive numbers to cover every partition."""
 
@@ -93,7 +96,11 @@ class LibraryApplication:
         self._stop.touch()
         if self.language != "rust":
             self._await(lambda: self._numbers("T") <= self._numbers("S"), "has every receipt")
-        self._await(lambda: self._numbers("S") <= self._numbers("R"), "has received every acknowledged message")
+        self.await_delivery()
+
+    def await_delivery(self):
+        acknowledged = self._numbers("S")
+        self._await(lambda: acknowledged <= self._numbers("R"), "has received every acknowledged message")
 
     def _await(self, condition, what):
         def failures():

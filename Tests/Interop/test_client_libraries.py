@@ -35,6 +35,10 @@ class PublicSite(MonitoredSite):
             self.commands[broker].append(
                 f"--public-urls={self.public_url},https://{','.join(map(self.address, public))}"
             )
+        if IS_FULL:
+            # As in the soak test: Linux shares CPU time by session, and so many servers in one starve on a busy machine.
+            for command in self.commands.values():
+                command[:0] = ["setsid", "setpriv", "--pdeathsig=KILL"]
 
     def launch(self):
         for name in self.commands:
@@ -68,7 +72,9 @@ class LibraryDrill(contextlib.ExitStack):
         else:
             self.cli("failover run", "--to=us --yes")
         token = self.directory / "shop.token"
-        token.write_text(run("tokens", "create", "--subject=shop", f"--private-key={self.us.directory}/authority/tokens.private"))
+        token.write_text(
+            run("tokens", "create", "--subject=shop", f"--private-key={self.us.directory}/authority/tokens.private")
+        )
         files = f"--trust-file={self.directory}/all.crt --token-file={token} --json"
         wrong = json.loads(self.cli("failover client-config", f"{files} --address=other.meridian.test"))
         assert len(wrong["warnings"]) >= 2 and all("EXTRA_CERT_NAMES" in text for text in wrong["warnings"]), wrong
@@ -84,12 +90,14 @@ class LibraryDrill(contextlib.ExitStack):
         return eventually(lambda: [run(*command.split(), NAMESPACE, *options.split())], TIMEOUT, 1, command)[0]
 
     def start_applications(self, suffix, active):
-        for language in LANGUAGES:
-            topic = f"persistent://{NAMESPACE}/{language}-{suffix}"
+        topics = {language: f"persistent://{NAMESPACE}/{language}-{suffix}" for language in LANGUAGES}
+        for topic in topics.values():
             active.cli("topics", "create-partitioned-topic", topic, f"--partitions={PARTITIONS}")
-            self.applications.append(
-                self.enter_context(LibraryApplication(language, self.directory, self.setup, topic))
-            )
+        for language, topic in topics.items():
+            application = self.enter_context(LibraryApplication(language, self.directory, self.setup, topic))
+            self.applications.append(application)
+            # The JVM starts sooner without the others' traffic.
+            application.await_start()
 
     def check(self, step, active):
         begun = time.monotonic()
@@ -127,6 +135,8 @@ def test_every_library_follows(case, tmp_path, monkeypatch):
             eu.launch()
             drill.cli("failover plan", "--to=eu")
 
+        for one in drill.applications:
+            one.await_delivery()
         if drill.is_automatic:
             run("lag", "--until-ok", "--max-wait=1m", "--context=us")
         us.down()
@@ -137,9 +147,9 @@ def test_every_library_follows(case, tmp_path, monkeypatch):
         drill.check("start while it is down", eu)
 
         # Without a quorum, the last messages of the lost region arrive when it returns.
-        if not drill.is_automatic:
+        if IS_FULL and not drill.is_automatic:
             us.launch()
-        for one in drill.applications:
+        for one in drill.applications if IS_FULL else drill.applications[len(LANGUAGES) :]:
             one.finish()
             print(one)
     if lacks := [f"{language} needs {lack}" for language, lack in MISSING.items() if lack]:
