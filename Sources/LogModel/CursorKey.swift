@@ -104,6 +104,7 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case epochStartPreviousEntry = "meridian.start/*/previousEntry"
   case epochStartMarkLedger = "meridian.start/*/ledger"
   case epochStartMarkEntry = "meridian.start/*/entry"
+  case refilledOrigin = "meridian.refilled/*"
   case quorumRegions = "meridian.quorum.regions"
   case quorumMaxLagMs = "meridian.quorum.maxLagMs"
   case quorumLedger = "meridian.quorum.ledger"

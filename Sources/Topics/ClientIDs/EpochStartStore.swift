@@ -37,17 +37,17 @@ package struct EpochStartStore: Sendable {
   }
 
   /// Whether the origin's log may hold its own entries at later positions than those that they are known by.
-  func wasRefilled(_ origin: OriginKey) -> Bool { cursor.properties[Self.refillKey(of: origin)] != nil }
+  func wasRefilled(_ origin: OriginKey) -> Bool { cursor.properties[.refilledOrigin, for: Self.key(of: origin)] != nil }
 
   /// Returns whether that is new, and so has to be saved.
   package func noteRefill(of origin: OriginKey) -> Bool {
     guard !wasRefilled(origin) else { return false }
-    cursor.properties[Self.refillKey(of: origin)] = 1
+    cursor.properties[.refilledOrigin, for: Self.key(of: origin)] = 1
     return true
   }
 
-  private static func refillKey(of origin: OriginKey) -> String {
-    "meridian.refilled/\(origin.region)/\(origin.incarnation)"
+  private static func key(of origin: OriginKey) -> String {
+    "\(origin.region)/\(origin.incarnation)"
   }
 
   private var starts: EpochStarts { EpochStarts(local: local, properties: cursor.properties) }
