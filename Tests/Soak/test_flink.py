@@ -169,7 +169,7 @@ def test_a_running_job_survives_the_loss_of_its_region(sites, job, tmp_path):
 
     def is_released():
         for one in sites.eu.admin("GET", "/meridian/v1/mesh/reports")["local"].get("abandonedTransactions", []):
-            print(sites.run("transactions", "abort", one["id"], "--context=eu", "--confirm=abort"))
+            print(sites.run("transactions", "abort", one["id"], "--context=eu"))
         return len(output(sites.eu)) >= count
 
     with job():
@@ -194,5 +194,5 @@ def test_an_abandoned_transaction_is_named_within_a_minute(sites):
     for command in "lag", "doctor":
         text = " ".join(sites.run(command, code=1).split())
         assert f"meridian transactions abort {name}" in text and "Flink has checkpointed" in text, text
-    sites.run("transactions", "abort", name, "--context=eu", "--confirm=abort")
+    sites.run("transactions", "abort", name, "--context=eu")
     sites.run("lag", "--until-ok", "--max-wait=30s")
