@@ -69,6 +69,7 @@ extension ClientSettings {
       timeouts == .manual ? nil : "    KeepAliveInterval: \(timeouts.keepAliveSeconds) * time.Second,",
       "})",
       "if err != nil {\n    return err\n}",
+      "// With transactions, set SendTimeout to their timeout: Go resends a refused message until then.",
       "producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, SendTimeout: -1})",
     ]
   }
