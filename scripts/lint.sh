@@ -13,7 +13,7 @@ if grep -rnE --include='*.swift' 'Task\.sleep|Task\.detached|\bTask(<[^>]*>)?( *
 fi
 
 # Clocks and chance of the system make a simulation unrepeatable.
-simulated=(Sources/{Catalog,Access,Ownership,Ledgers,TopicLog,Compaction,Offload,Schemas,Subscriptions,Election,Failover,Topics,Broker,GeoReplication,PulsarClient,MeshOperations})
+simulated=(Sources/{Catalog,Access,Ownership,Ledgers,TopicLog,Compaction,Offload,Schemas,Subscriptions,Election,Failover,Topics,Broker,GeoReplication,PulsarClient,MeshOperations,Proxy})
 if grep -rnE --include='*.swift' 'clock_gettime|ContinuousClock|SystemRandom|\.random\(in:|\.shuffled\(\)|UUID\(\)' "${simulated[@]}" |
   grep -v 'using:'; then
   echo "lint: these lines cannot be simulated; use NIODeadline, WallClock and Chance of EventLoops." >&2

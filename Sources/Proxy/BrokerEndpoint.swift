@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import Inputs
 import Ownership
 
@@ -25,7 +26,7 @@ struct BrokerEndpoint: Sendable {
   {
     let address = wanted.flatMap { HostPort(url: $0) ?? HostPort($0, defaultPort: 6650) }
     guard wanted == nil || address != nil else { return [] }
-    return brokers.shuffled().compactMap { broker in
+    return Chance.shuffled(brokers).compactMap { broker in
       let urls = ([broker.listeners.standard] + broker.listeners.named.values).flatMap {
         [$0.serviceURL, $0.serviceURLTLS, $0.webServiceURL, $0.webServiceURLTLS]
       }

@@ -17,9 +17,9 @@ extension ProtoBaseCommand {
     ProtoBaseCommand(ProtoCommandError.with { ($0.requestID, $0.error, $0.message) = (requestID, code, message) })
   }
 
-  /// Encoding fails only without a required field, and the proxy sends only its errors and commands that it has decoded.
   var frame: ByteBuffer {
     var bytes = ByteBuffer()
+    // Encoding fails only without a required field, and the proxy sends only its errors and commands that it has decoded.
     try? PulsarFrameEncoder.encode(self, into: &bytes)
     return bytes
   }
