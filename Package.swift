@@ -191,11 +191,22 @@ let targets: [Target] = [
       "JSONCoding", "LogModel", "MeshHealth", "PulsarClient", "PulsarWire", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
+  floor(
+    "Backup",
+    [
+      "Access", "AdminAPI", "AdminClient", "Broker", "COpenSSL", "Catalog", "Checksums", "Compaction", "Compression",
+      "Failover", "HTTP", "Inputs", "JSONCoding", "Ledgers", "LogModel", "MeshOperations", "MetadataStore",
+      "ObjectStore",
+      "Ownership", "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics",
+      "Transactions", "Transport", "Verification",
+    ] + ground, cold),
+
   // Floor 12
   floor(
     "Admin",
     [
-      "Access", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials",
+      "Access", "AdminAPI", "AdminClient", "Backup", "Bookie", "Broker", "Catalog", "Compression", "Console",
+      "Credentials",
       "Election", "Failover", "FailoverService", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "Members",
       "MeshHealth", "MeshOperations", "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas",
       "Statistics",
@@ -206,7 +217,8 @@ let targets: [Target] = [
   floor(
     "Region",
     [
-      "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Checksums", "Compaction", "Console",
+      "Access", "Admin", "AdminAPI", "AdminClient", "Backup", "Bookie", "Broker", "Catalog", "Checksums", "Compaction",
+      "Console",
       "Credentials", "DataDirectories", "Election", "EtcdCluster", "Failover", "FailoverService", "GeoReplication",
       "HTTP", "Inputs", "Ledgers", "LinkWire", "Members",
       "MeshHealth", "MetadataStore", "ObjectStore", "Offload", "Ownership", "Proxy", "Statistics", "TopicLog", "Topics",
@@ -237,7 +249,8 @@ let targets: [Target] = [
     name: "meridian",
     dependencies: named(
       [
-        "Admin", "AdminAPI", "Bookie", "BookieWire", "Catalog", "Checksums", "ClientCommands", "Commands",
+        "Admin", "AdminAPI", "Backup", "MeshOperations", "ObjectStore", "Statistics", "Bookie", "BookieWire", "Catalog",
+        "Checksums", "ClientCommands", "Commands",
         "EtcdCluster", "Inputs", "JSONCoding", "Ledgers", "Members", "Mesh", "MeshHealth", "MetadataStore", "Region",
         "Transport",
       ] + ground), swiftSettings: strict + cold),
@@ -284,6 +297,7 @@ let targets: [Target] = [
   tests(
     "TopicLog", ["Ledgers", "Bookie", "Compaction", "MetadataStore", "Protobuf", "ObjectStore", "Offload"] + ground),
   tests("ObjectStore", ["HTTP", "Transport"] + ground),
+  tests("Backup", ["Catalog", "JSONCoding", "LogModel", "ObjectStore", "PulsarWire", "Statistics"] + ground),
   tests("Offload", ["Checksums", "Ledgers", "ObjectStore", "TopicLog"] + ground),
   tests(
     "Broker",
@@ -336,7 +350,7 @@ let targets: [Target] = [
     name: "Simulation",
     dependencies: named(
       [
-        "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
+        "Access", "Backup", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
         "Election", "FailoverService", "Members", "Subscriptions", "Transactions", "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
@@ -349,7 +363,7 @@ let targets: [Target] = [
     name: "Fuzzing",
     dependencies: named(
       [
-        "Bookie", "BookieWire", "Broker", "Catalog", "Checksums", "Compaction", "Compression", "Credentials",
+        "Backup", "Bookie", "BookieWire", "Broker", "Catalog", "Checksums", "Compaction", "Compression", "Credentials",
         "Election", "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "Mesh",
         "ObjectStore",
         "Offload", "Protobuf", "Proxy", "PulsarWire", "Region", "Schemas", "Subscriptions", "TopicLog", "Topics",
