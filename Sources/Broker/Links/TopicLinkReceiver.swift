@@ -68,6 +68,12 @@ final class TopicLinkReceiver: Sendable {
       reply.outcome = message.loads ? .absent : .notLoaded
       return reply
     }
+    // A former owner would describe the copy that the refill has deleted, and the source would send nothing.
+    if let order = namespace.refill, order.topic != nil, order.covers(name), order.region != sender.region,
+      try await !topic.log.confirmOwnership()
+    {
+      throw BrokerError.notReady("Topic \(name) is not served by this broker: look it up again")
+    }
     let answer: EventLoopFuture<[UInt8]>? = try await topic.eventLoop.submit {
       guard topic.state != .closed else { throw BrokerError.notReady("Topic \(name) is being unloaded") }
       return try topic.relay?.receive(Array(message.body), from: sender.region)

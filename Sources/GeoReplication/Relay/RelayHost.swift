@@ -277,7 +277,9 @@ final class RelayHost: TopicRelay, OwingSender, @unchecked Sendable {
           lane.open(acceptance, over: reply.link, on: reply.connection)
         }
       }
-      lanes.checked(region, table, orderID: request.orderID)
+      // A broker that lacks the order may be a former owner, with a copy that has been replaced.
+      let mayBeReplaced: Bool = rules.order?.topic != nil && rules.order?.region == region && marks != nil
+      lanes.checked(region, table, orderID: mayBeReplaced ? reply.exchange.orderID : request.orderID)
     }
   }
 

@@ -71,6 +71,11 @@ extension TopicLog {
   /// Whether the log has ended because another broker has claimed the topic.
   public var isTakenOver: Bool { if case .fenced? = endReason { true } else { false } }
 
+  /// Asks the metadata store whether this is still the topic's log, and ends the log if it is not.
+  package func confirmOwnership() async throws -> Bool {
+    try await Task(on: eventLoop) { try await self.record.confirmOwnership() }.value
+  }
+
   // MARK: Recovery
 
   /// Closes the ledgers that the owner before may still write, and learns what is in them.
