@@ -191,6 +191,12 @@ public final class PolicyTable: Sendable {
     .verb("retention", .retention, example: "--time 3h --size 10G")
     .arrives(.synced).canLoseData()
 
+  package let protection: Policy<NamespaceProtection> = Policy<NamespaceProtection>(
+    "the protection against deletion, and how long it delays trimming"
+  )
+  .namespace("protection").forSuperusers()
+  .checked(PolicyCheck.itself)
+
   package let messageTTLInSeconds = Policy<Int>("the time to live of unacknowledged messages")
     .namespace("message_ttl_in_seconds", path: "messageTTL").topic("messageTTLInSeconds", path: "messageTTL")
     .byDefault(0).checked(PolicyCheck.timeToLive)
