@@ -249,7 +249,8 @@ let targets: [Target] = [
     name: "meridian",
     dependencies: named(
       [
-        "Admin", "AdminAPI", "Backup", "MeshOperations", "ObjectStore", "Statistics", "Bookie", "BookieWire", "Catalog",
+        "Admin", "AdminAPI", "AdminClient", "Backup", "MeshOperations", "ObjectStore", "Statistics", "Bookie",
+        "BookieWire", "Catalog",
         "Checksums", "ClientCommands", "Commands",
         "EtcdCluster", "Inputs", "JSONCoding", "Ledgers", "Members", "Mesh", "MeshHealth", "MetadataStore", "Region",
         "Transport",

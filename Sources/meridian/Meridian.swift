@@ -52,7 +52,10 @@ struct Meridian: AsyncParsableCommand {
         ]),
       CommandGroup(
         "Storage",
-        [BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery, MetadataCommand.self, EtcdCommand.self]),
+        [
+          BackupCommand.self, BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery,
+          MetadataCommand.self, EtcdCommand.self,
+        ]),
     ])
 
   static func main() async {

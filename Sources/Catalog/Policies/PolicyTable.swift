@@ -105,6 +105,10 @@ public final class PolicyTable: Sendable {
     .namespace("meridian_refill", path: "refill").forSuperusers()
     .checked(PolicyCheck.itself)
 
+  package let backup: Policy<BackupPolicy> = Policy<BackupPolicy>("where this region backs the namespace up")
+    .namespace("backup").forSuperusers()
+    .checked(PolicyCheck.itself)
+
   package let refilled: Policy<[String: String]> = Policy("the incarnation of each region that was refilled (internal)")
     .namespace("meridian_refilled", path: nil)
 

@@ -25,6 +25,8 @@ extension PolicyStore {
     policies.isBeingDeleted = nil
     // Only a superuser enables sync, and a tenant admin can create namespaces.
     policies.policySync = nil
+    // A copy of another namespace's policies must not write into that namespace's backup.
+    policies.backup = nil
     if policies.replicationClusters.isEmpty {
       policies.replicationClusters = [localCluster]
     } else {

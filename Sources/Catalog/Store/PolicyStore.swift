@@ -126,6 +126,16 @@ public final class PolicyStore: Sendable {
     state.withLockedValue { $0.policies(of: namespace) }
   }
 
+  /// The backup policy as last seen. It still applies while the namespace is being deleted.
+  package func backupPolicy(of namespace: NamespaceName) -> BackupPolicy? {
+    state.withLockedValue { $0.namespaces[namespace] }?.backup
+  }
+
+  /// Every ``backupPolicy(of:)``, in the order of the namespaces.
+  package func backupPolicies() -> [(namespace: NamespaceName, policy: BackupPolicy)] {
+    allNamespaces().compactMap { name, policies in policies.backup.map { (name, $0) } }.sorted { $0.0 < $1.0 }
+  }
+
   /// What is set on `topic` itself (for a partition: on its partitioned topic), local over global; nil if nothing is.
   public func cachedTopicPolicies(for topic: TopicName) -> TopicPolicies? {
     let own: TopicPolicies? = cachedTopicPolicyRecord(for: topic)?.effective(in: localCluster)

@@ -3,7 +3,7 @@ import Commands
 import MeshOperations
 
 /// How a command finds the region that it talks to, and how it prints.
-struct AdminOptions: ParsableArguments {
+package struct AdminOptions: ParsableArguments {
   @Option(
     name: .customLong("admin-url"),
     help: ArgumentHelp(
@@ -19,11 +19,13 @@ struct AdminOptions: ParsableArguments {
   @OptionGroup var localMesh: MeshDataOption
 
   @Flag(name: .long, help: "Print JSON.")
-  var json = false
+  package var json = false
+
+  package init() {}
 
   /// The selected region.
   /// - Parameter url: replaces `--admin-url`.
-  func region(at url: String? = nil) throws -> RegionEndpoint {
+  package func region(at url: String? = nil) throws -> RegionEndpoint {
     try RegionFinder.resolver(data: localMesh.data).region(.admin, url: url ?? adminURL, context: context.name)
   }
 
