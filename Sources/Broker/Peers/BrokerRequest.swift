@@ -72,6 +72,8 @@ package enum BrokerRequest: Codable, Sendable {
   case presence
   /// For or from a transaction coordinator.
   case transactions(call: TransactionCall)
+  /// For its backup service.
+  case backup(call: String)
 }
 
 /// How a broker reaches the others.

@@ -40,6 +40,7 @@ package struct PeerResponder: Sendable {
     case .glance(let glance): return await glance.answer(by: broker)
     case .presence: return await BrokerPresence(of: broker)
     case .transactions(let call): return try await call.carryOut(by: broker)
+    case .backup(let call): return try await broker.backups.answer(call)
     case .loan(let request): return try broker.leases.loans.lend(request)
     case .standbys(let question): return await StandbyInspector(broker: broker).answer(question)
     case .finish(let deletion):

@@ -31,6 +31,7 @@ public final class Broker: Sendable {
   package let replication: ReplicationAccess
   package let peers: PeerClient
   package let elector: RegionElector
+  package let backups: BackupPort = .init()
   package let leases: BrokerLeases
   /// The ports and addresses of this broker.
   public let ports: BrokerPorts

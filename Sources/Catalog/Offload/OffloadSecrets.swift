@@ -72,6 +72,7 @@ extension NamespacePolicies {
   /// The policies as the admin API shows them.
   package var hidingSecrets: NamespacePolicies {
     var shown: NamespacePolicies = withOffloadSettingsInForce
+    shown.backup?.series = ""
     shown.offloadPolicies = self.offloadPolicies?.shownAsOffloadPolicy
     return shown
   }

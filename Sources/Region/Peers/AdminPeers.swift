@@ -39,7 +39,7 @@ package struct AdminPeers: BrokerPeers {
       switch request {
       case .replicationBacklogs, .clients: .seconds(2)
       case .names, .stats, .loan: .seconds(5)
-      case .topic, .transactions: .seconds(30)
+      case .topic, .transactions, .backup: .seconds(30)
       case .elector(let request): request.timeout
       case .failover(_, .settle), .failover(_, .facts), .refill, .refreshLease, .glance, .presence: .seconds(15)
       case .standbys: StandbyQuestion.longestWait
