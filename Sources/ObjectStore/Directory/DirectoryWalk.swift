@@ -7,6 +7,8 @@ struct DirectoryWalk {
     case upload(UnfinishedUpload)
   }
 
+  private static let hugeDirectory: Int = 2000
+
   let root: String
   let prefix: String
   /// The relative path of the last item of the previous page.
@@ -21,12 +23,15 @@ struct DirectoryWalk {
 
   /// - Parameter directory: relative, and either empty or ending with a slash.
   private func visit<Item>(_ directory: String, _ select: (Entry) -> Item?, into page: inout ObjectPage<Item>) throws {
-    for (path, entry) in try entries(in: directory) where page.next == nil {
+    let entries: [(path: String, entry: Entry?)] = try entries(in: directory)
+    // Each page inspects the rest of the directory, so the pages of a huge one, as in a backup, must be few.
+    let limit: Int = entries.count > Self.hugeDirectory ? max(pageSize, entries.count / 2) : pageSize
+    for (path, entry) in entries where page.next == nil {
       if let entry {
         guard isAfterMarker(path), let item = select(entry) else { continue }
         page.items.append(item)
-        if page.items.count == pageSize { page.next = path }
-      } else if isAfterMarker(path) || marker?.utf8.starts(with: path.utf8) == true {
+        if page.items.count >= limit { page.next = path }
+      } else if isUnfinished(path) {
         try visit(path, select, into: &page)
       }
     }
@@ -44,7 +49,7 @@ struct DirectoryWalk {
           continue
         }
         entries.append((path, .upload(upload)))
-      } else if matches(path), path != "lost+found",
+      } else if matches(path), path != "lost+found", isUnfinished(path),
         let status = try Files.ignoring(ENOENT, body: { try Files.status("\(root)/\(path)") })
       {
         let object: StoredObject = StoredObject(key: path, size: Int64(status.st_size), modifiedMs: status.modifiedMs)
@@ -55,6 +60,11 @@ struct DirectoryWalk {
   }
 
   private func matches(_ key: String) -> Bool { key.utf8.starts(with: prefix.utf8) }
+
+  /// False if earlier pages have passed the path, whether it is a file or a directory.
+  private func isUnfinished(_ path: String) -> Bool {
+    isAfterMarker(path) || marker?.utf8.starts(with: path.utf8) == true
+  }
 
   private func isAfterMarker(_ path: String) -> Bool { marker?.utf8.lexicographicallyPrecedes(path.utf8) ?? true }
 }

@@ -27,6 +27,8 @@ package struct DigestRequest: Codable, Sendable {
   var export: Set<Int64>?
   /// Asks for these rows of the compacted topic instead.
   var table: TableShard?
+  /// Asks for a ``RangeDigest`` instead.
+  var isRange: Bool?
 
   package func validate() throws(BrokerError) {
     guard Self.pageBytes.contains(maxBytes) else {
@@ -66,6 +68,7 @@ package struct DigestPage: Codable, Sendable {
   var pulsarMessages: [String: Int] = [:]
   /// Encoded ``TableRow``s.
   var rows: String?
+  var range: RangeDigest?
   var entriesRead: Int = 0
   var bytesRead: Int = 0
 
@@ -80,7 +83,7 @@ package struct DigestPage: Codable, Sendable {
 
 /// Which old messages a region's retention no longer has to keep. By default it keeps all.
 package struct RetentionState: Codable, Sendable {
-  var trimmedThrough: Position = .earliest
+  package var trimmedThrough: Position = .earliest
   /// Messages stored until this time have expired.
   var expiredThroughMs: Int64 = .min
   /// Whether there is no retention, or the log has reached the retention size.

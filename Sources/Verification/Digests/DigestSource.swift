@@ -39,6 +39,7 @@ extension DigestSource {
     guard await !isHeldBack(through: request.through) else {
       throw BrokerError.notReady("The topic was reloaded and is waiting for the outcome of a transaction: try again")
     }
+    if request.isRange == true { return try await rangePage(request) }
     if let shard = request.table { return try await tablePage(request, shard) }
     let deadline: NIODeadline = .now() + .seconds(1)
     let maxBytes: Int = request.export == nil ? request.maxBytes : min(request.maxBytes, 1 << 20)

@@ -5,6 +5,7 @@ import ObjectStore
 package struct SeriesReader: Sendable {
   struct Listed: Sendable {
     let name: ManifestName
+    let size: Int64
     /// By the store's clock.
     let modifiedMs: Int64
   }
@@ -27,7 +28,7 @@ package struct SeriesReader: Sendable {
     var listed: [Int64: [Listed]] = [:]
     try await store.bucket.list(store.manifestsPath) { rest, object in
       guard let name = ManifestName(rest) else { return }
-      listed[name.number, default: []].append(Listed(name: name, modifiedMs: object.modifiedMs))
+      listed[name.number, default: []].append(Listed(name: name, size: object.size, modifiedMs: object.modifiedMs))
     }
     var newest: (name: ManifestName, manifest: Manifest)?
     for name in committed.map({ [$0] }) ?? listed[listed.keys.max() ?? 0, default: []].map(\.name) {
