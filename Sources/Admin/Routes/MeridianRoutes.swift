@@ -20,6 +20,7 @@ struct MeridianRoutes {
     AutoFailoverRoutes(services: services).register(&routes)
     ClosureRoutes(services: services).register(&routes)
     RefillRoutes(services: services).register(&routes)
+    RestoreRoutes(services: services).register(&routes)
     let sources = services.sources
     for (path, source) in [("lag", sources.lag), ("links", sources.links)] {
       routes.get("/meridian/v1/\(path)", needs: .observe) { _ in

@@ -26,6 +26,7 @@ struct NamespaceRoutes {
       shown.epochTrail = nil
       shown.clientMove = nil
       shown.refilled = nil
+      shown.restore = nil
       services.showReplicatorExemption(in: &shown, to: request)
       return try .json(shown)
     }
@@ -38,6 +39,7 @@ struct NamespaceRoutes {
       body.clientMove = nil
       // The body may be a copy of another namespace, whose refill does not apply to this one.
       body.refilled = nil
+      body.restore = nil
       if body.refill?.stage != .creating { body.refill = nil }
       try services.authorizeCreation(with: body, request)
       if let bundles = try request.queryNumber("bundles"), bundles != 0 {

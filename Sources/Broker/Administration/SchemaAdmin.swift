@@ -45,6 +45,7 @@ public final class SchemaAdmin: Sendable {
   }
 
   func schemaAdmission(of name: TopicName) async throws -> SchemaAdmission {
+    try context.policies.requireNoRestore(of: name)
     let policies = try await resolver.effectivePolicies(name, resolver.namespacePolicies(name.namespace))
     return SchemaAdmission(topic: name, schemas: context.schemas, policies: policies)
   }
@@ -53,6 +54,7 @@ public final class SchemaAdmin: Sendable {
   @discardableResult
   public func deleteSchema(of name: TopicName, force: Bool) async throws -> Int64? {
     _ = try await resolver.namespacePolicies(name.namespace)
+    try context.policies.requireNoRestore(of: name)
     return try await context.schemas.delete(name, force: force)
   }
 

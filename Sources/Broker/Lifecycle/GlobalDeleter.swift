@@ -86,6 +86,7 @@ package final class GlobalDeleter: Sendable {
 
   private func recordDeletion(of name: TopicName, _ parts: [TopicName], force: Bool) async throws -> GlobalDeletion.ID {
     var targets = targets(of: name)
+    try context.policies.requireNoRestore(of: name)
     var senders: Set<String> = []
     // Only the report needs them: a topic that cannot be loaded is deleted all the same.
     await context.logger.attempt("find the regions that replicate \(name) to this region", level: .debug) {

@@ -63,6 +63,7 @@ public final class TopicCatalog: Sendable {
     guard createIfMissing, isReplicator || resolver.autoCreation(namespace).isAllowed else {
       throw BrokerError.topicNotFound(name)
     }
+    try context.policies.requireNoRestore(of: name)
     try await requireRoom(in: name.namespace, namespace)
     return nil
   }

@@ -53,6 +53,7 @@ public final class TopicCreator: Sendable {
   public func createPartitionedTopic(
     _ name: TopicName, partitions: Int, properties: NameMap<String>, isLocalOnly: Bool
   ) async throws {
+    try context.policies.requireNoRestore(of: name)
     guard partitions > 0 else {
       throw BrokerError(.preconditionFailed, "Number of partitions should be more than 0")
     }
@@ -84,6 +85,7 @@ public final class TopicCreator: Sendable {
 
   /// Adds partitions. With `isLocalOnly`, this region does not add them in Pulsar clusters.
   public func updatePartitions(_ name: TopicName, to partitions: Int, isLocalOnly: Bool) async throws {
+    try context.policies.requireNoRestore(of: name)
     guard partitions <= context.configuration.maxNumPartitionsPerPartitionedTopic else {
       throw BrokerError(
         .preconditionFailed,
@@ -166,6 +168,8 @@ public final class TopicCreator: Sendable {
       return 0
     }
     if try await catalog.exists(name) { return 0 }
+    // The restore decides whether the topic has partitions.
+    if allowAutoCreation { try context.policies.requireNoRestore(of: name) }
     let creation = resolver.autoCreation(namespace)
     guard allowAutoCreation, creation.isAllowed else { throw BrokerError.topicNotFound(name) }
     guard creation.partitions > 0, name.partition == nil else { return 0 }

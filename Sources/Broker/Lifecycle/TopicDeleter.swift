@@ -57,6 +57,7 @@ public final class TopicDeleter: Sendable {
     if let whole = try await resolver.partitionedMetadata(of: name), whole.partitions > 0 {
       throw BrokerError(.conflict, "\(name) is partitioned: delete the partitioned topic")
     }
+    try context.policies.requireNoRestore(of: name)
     guard try await catalog.exists(name) else { throw BrokerError.topicNotFound(name) }
     guard name.isPersistent else {
       if end != .forced, case .nonPersistent(let topic)? = directory.loaded(name) {
@@ -96,6 +97,7 @@ public final class TopicDeleter: Sendable {
     if !context.policies.isBeingDeleted(name) {
       try await standbyGuard.check(name, parts: (0..<count).map { name.partition($0) })
     }
+    try context.policies.requireNoRestore(of: name)
     if force { try await localDeletions.record((0..<count).map { name.partition($0) }) }
     guard !force, let whole = try await resolver.partitionedMetadata(of: name) else {
       return try await delete(.partitionedTopic(name))

@@ -80,6 +80,7 @@ package final class TopicProvider: Sendable {
   func sessionTopic(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false, near: (any EventLoop)? = nil)
     async throws -> LoadedTopic
   {
+    try context.policies.requireNoRestore(of: name)
     guard !isReplicator, !directory.isLoaded(name) else {
       return try await topic(name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
     }

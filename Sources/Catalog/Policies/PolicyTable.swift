@@ -112,6 +112,9 @@ public final class PolicyTable: Sendable {
   package let refilled: Policy<[String: String]> = Policy("the incarnation of each region that was refilled (internal)")
     .namespace("meridian_refilled", path: nil)
 
+  package let restore: Policy<RestoreOrder> = Policy<RestoreOrder>("the unfinished restore from a backup (internal)")
+    .namespace("meridian_restore", path: nil)
+
   package let home: Policy<NamespaceHome> = Policy<NamespaceHome>("the active region and failover state (internal)")
     .namespace("meridian_home", path: nil)
 

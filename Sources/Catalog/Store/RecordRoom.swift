@@ -32,7 +32,7 @@ package enum RecordRoom: CaseIterable, Sendable {
       field.facts.isForSuperusers && old[field, in: cluster] != new[field, in: cluster]
     }
     if old.home != new.home || old.clientMove != new.clientMove { return .reserve }
-    if old.refill != new.refill || old.refilled != new.refilled { return .reserve }
+    if old.refill != new.refill || old.refilled != new.refilled || old.restore != new.restore { return .reserve }
     // The list of clusters is short, because each of them must exist.
     if old.bundles != new.bundles || old.replicationClusters != new.replicationClusters { return .superuser }
     for field in PolicyTable.all where isReserved(field) { return .superuser }

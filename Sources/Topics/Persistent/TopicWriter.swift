@@ -253,9 +253,9 @@ struct TopicWriter: Sendable {
     topic.writerState.progress.judge.refill(name, sequence, &refills, &mark)
   }
 
-  /// Counts a record in as one local message that is handed to the log, and completes its header.
-  func stamp(recordOf bytes: Int, _ header: inout BrokerEntryMetadataView) -> TopicCounters {
-    let counters: TopicCounters = topic.writerState.progress.push(messages: 1, bytes: bytes, isLocal: true)
+  /// Counts a record or a restored entry in as local messages that are handed to the log, and completes its header.
+  func stamp(recordOf bytes: Int, messages: Int = 1, _ header: inout BrokerEntryMetadataView) -> TopicCounters {
+    let counters: TopicCounters = topic.writerState.progress.push(messages: messages, bytes: bytes, isLocal: true)
     Self.stamp(counters, &header)
     stampLocalEpoch(&header)
     topic.lifecycle.appendStarted()
@@ -263,12 +263,15 @@ struct TopicWriter: Sendable {
   }
 
   /// The log is done with so many records. Returns where the first is; nil if they may not be stored.
-  func finish(records count: Int, _ counters: TopicCounters, _ result: Result<Position, TopicLogError>) -> Position? {
+  func finish(
+    records count: Int, messages: Int? = nil, _ counters: TopicCounters, _ result: Result<Position, TopicLogError>
+  ) -> Position? {
     topic.lifecycle.appendEnded(count: count)
     do {
       let first: Position = try result.get()
       if let (invariant, detail) = StoredRunCheck.violation(
-        first: first, after: position, messages: Int64(count), isLocal: true, before: self.counters, after: counters)
+        first: first, after: position, messages: Int64(messages ?? count), isLocal: true, before: self.counters,
+        after: counters)
       {
         topic.log.fence(violating: invariant, detail)
         recover(from: .invariantViolated(topic: topic.log.name, reason: detail))

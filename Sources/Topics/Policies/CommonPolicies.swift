@@ -5,6 +5,7 @@ import Catalog
 /// share their ``EffectivePolicies``, so these are looked up once.
 struct CommonPolicies: Hashable, Sendable {
   let refill: RefillOrder?
+  let restore: RestoreOrder?
   let home: NamespaceHome?
   let epochTrail: EpochTrail?
   let replicationBacklogLimit: ReplicationBacklogLimit?
@@ -24,6 +25,7 @@ struct CommonPolicies: Hashable, Sendable {
 
   init(_ applied: AppliedPolicies) {
     refill = applied[PolicyTable.shared.refill]
+    restore = applied[PolicyTable.shared.restore]
     home = applied[PolicyTable.shared.home]
     epochTrail = applied[PolicyTable.shared.epochTrail]
     replicationBacklogLimit = applied[PolicyTable.shared.replicationBacklogLimit]

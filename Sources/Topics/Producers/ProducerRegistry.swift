@@ -131,6 +131,7 @@ struct ProducerRegistry: Sendable {
       try topic.requireOpen()
       // Before the producer's schema is registered.
       try topic.requireNoRefillHold(of: TopicProducer.Kind(spec))
+      try TopicRestore(topic).requireFinished()
     }
   }
 

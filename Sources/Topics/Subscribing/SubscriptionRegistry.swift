@@ -52,6 +52,7 @@ package struct SubscriptionRegistry: Sendable {
       topic.usage.noteUse()
       try topic.requireOpen()
       try topic.requireNoRefillHoldOfConsumers()
+      try TopicRestore(topic).requireFinished()
       let consumers = values.reduce(0) { $0 + $1.consumers.count }
       try topic.admission.admit(spec, to: topic.name, consumers: consumers, topic.policies)
       return topic.policies
@@ -170,6 +171,7 @@ package struct SubscriptionRegistry: Sendable {
     try requireSubscriptionName(name)
     let future = try await topic.onLoop { topic -> EventLoopFuture<Subscription> in
       try topic.requireOpen()
+      try TopicRestore(topic).requireFinished()
       if let existing = self[name], !existing.isClosed {
         return topic.eventLoop.makeSucceededFuture(existing)
       }
@@ -238,7 +240,7 @@ package struct SubscriptionRegistry: Sendable {
     if topic.lifecycle.isTerminated { subscription.topicTerminated() }
   }
 
-  private func requireSubscriptionName(_ name: String) throws(BrokerError) {
+  func requireSubscriptionName(_ name: String) throws(BrokerError) {
     guard !name.isEmpty, name.utf8.count <= 1024 else {
       throw .badRequest("A subscription name must be 1 to 1024 bytes long")
     }
@@ -292,6 +294,7 @@ package struct SubscriptionRegistry: Sendable {
   /// The subscription `name`; throws ``BrokerError`` (`subscriptionNotFound`).
   func existing(_ name: String) async throws -> Subscription {
     try await topic.onLoop { topic in
+      try TopicRestore(topic).requireFinished()
       guard let subscription = self[name], !subscription.isClosed else {
         throw BrokerError.subscriptionNotFound(name, topic.name)
       }
@@ -303,6 +306,7 @@ package struct SubscriptionRegistry: Sendable {
 
   /// Deletes a subscription at the request of an operator. Throws ``BrokerError``.
   func delete(_ name: String, force: Bool) async throws {
+    try await topic.onLoop { try TopicRestore($0).requireFinished() }
     if name == CompactionCursor.name { return try await topic.compactor.discard() }
     if let cluster = Topic.cluster(ofCursor: name) {
       let isUsed = try await topic.onLoop {

@@ -11,6 +11,7 @@ package struct IdleRules: Equatable, Sendable {
   private let offload: OffloadRules
   private let compactionThreshold: Int64?
   private let quorum: ReplicationQuorum?
+  private let restore: RestoreOrder?
   private let limits: [Int64]
   private let quotas: [String: BacklogQuota]
   /// The failover epoch and its start.
@@ -25,6 +26,7 @@ package struct IdleRules: Equatable, Sendable {
     offload = policies.offload
     compactionThreshold = policies.compactionThreshold
     quorum = policies.replicationQuorum
+    restore = policies.common.restore
     limits = [
       Int64(policies.messageTTLSeconds), Int64(policies.retentionTimeMinutes), policies.retentionSizeMB,
       Int64(policies.subscriptionExpirationMinutes), policies.deletesInactive ? policies.inactiveMs : -1,

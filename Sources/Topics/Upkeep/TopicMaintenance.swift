@@ -180,6 +180,7 @@ package struct TopicMaintenance: Sendable {
 
   /// Deletes the closed ledgers that no subscription, replicator or compaction needs, whatever the retention is.
   package func truncate() async throws {
+    try await topic.onLoop { try TopicRestore($0).requireFinished() }
     // The log is kept from the last snapshot on.
     try await topic.snapshots.save()
     try await topic.log.truncate()

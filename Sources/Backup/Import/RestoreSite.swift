@@ -1,0 +1,305 @@
+import Broker
+import Catalog
+import EventLoops
+import Schemas
+import Telemetry
+import TopicLog
+
+/// A region's side of a restore into one namespace. Any broker can do its steps, and each can be repeated.
+package struct RestoreSite: Sendable {
+  /// An order is part of the namespace's record, and is searched for each of its topics.
+  private static let maximumListedTopics: Int = 1000
+
+  private let broker: Broker
+  private let namespace: NamespaceName
+  private var host: RestoreHost { RestoreHost(broker) }
+  private var store: PolicyStore { broker.policies }
+
+  package init(_ namespace: NamespaceName, in broker: Broker) { (self.namespace, self.broker) = (namespace, broker) }
+
+  /// A full batch can end with a message of the maximum size. A subscription with many holes is large too.
+  package var maximumRequestBytes: Int { min(broker.configuration.maxMessageSize, 1 << 31) + 32 << 20 }
+
+  package func unfinished() async throws -> RestoreOrder? { try await storedPolicies()?.restore }
+
+  // MARK: Beginning
+
+  package func check(_ start: RestoreStart) async throws {
+    let order: RestoreOrder = start.order
+    try validate(order)
+    let policies: NamespacePolicies? = try await storedPolicies()
+    try requireWritable(policies ?? start.policies ?? NamespacePolicies())
+    if let present: RestoreOrder = policies?.restore { return try requireSame(order, as: present) }
+    guard let topics: [TopicName] = order.topics else {
+      guard policies != nil else { return }
+      throw BrokerError(
+        .conflict, "Namespace \(namespace) already exists: restore into another namespace, or restore single topics")
+    }
+    guard policies != nil else { throw BrokerError.namespaceNotFound(namespace) }
+    _ = try await topics.concurrentMap(atOnce: 16) {
+      try await requireAbsentHere($0)
+      try await requireAbsentElsewhere($0)
+    }
+  }
+
+  package func begin(_ start: RestoreStart) async throws {
+    try await check(start)
+    var order: RestoreOrder = start.order
+    (order.stage, order.startedAtMs) = (order.topics == nil ? .importing : .reserving, WallClock.nowMs())
+    if order.topics != nil {
+      let stored: NamespacePolicies = try await store.updateNamespace(namespace) {
+        if let present: RestoreOrder = $0.restore { try requireSame(order, as: present) } else { $0.restore = order }
+      }
+      if let reservation: RestoreOrder = stored.restore, reservation.stage == .reserving {
+        try await confirm(reservation)
+      }
+    } else if try await unfinished() == nil {
+      try await createNamespace(start.policies ?? NamespacePolicies(), closedBy: order)
+    }
+    try await host.applyPolicies(of: namespace)
+  }
+
+  /// A client may have created a topic before its broker knew of the reservation.
+  private func confirm(_ order: RestoreOrder) async throws {
+    try await host.applyPolicies(of: namespace)
+    var conflict: BrokerError?
+    do {
+      for topic in order.topics ?? [] { try await requireAbsentHere(topic) }
+    } catch let error as BrokerError where error.kind == .conflict {
+      conflict = error
+    }
+    try await store.updateNamespace(namespace) {
+      guard $0.restore == order else { return }
+      if conflict == nil { $0.restore?.stage = .importing } else { $0.restore = nil }
+    }
+    if let conflict { throw conflict }
+  }
+
+  private func createNamespace(_ saved: NamespacePolicies, closedBy order: RestoreOrder) async throws {
+    var policies: NamespacePolicies = saved
+    // These describe the region that was backed up.
+    (policies.home, policies.epochTrail, policies.clientMove) = (nil, nil, nil)
+    (policies.refill, policies.refilled, policies.relay, policies.replicationQuorum) = (nil, nil, nil, nil)
+    (policies.backup, policies.protection, policies.migrated, policies.replicationClusters) = (nil, nil, false, [])
+    policies.restore = order
+    do {
+      try await store.createTenant(namespace.tenant, TenantInfo(allowedClusters: [store.localCluster]))
+    } catch let error as PolicyError where error.kind == .conflict {}
+    try await store.createNamespace(namespace, policies)
+  }
+
+  private func validate(_ order: RestoreOrder) throws {
+    guard (1...65_536).contains(order.id.utf8.count), order.source.utf8.count <= 4096,
+      (0..<(1 << 47)).contains(order.atMs)
+    else { throw BrokerError.badRequest("Invalid restore order: expected an ID, a URL and a time") }
+    guard order.topics?.count ?? 0 <= Self.maximumListedTopics else {
+      throw BrokerError.badRequest(
+        "At most \(Self.maximumListedTopics) topics can be restored into an existing namespace")
+    }
+    for topic in order.topics ?? [] { try requireWhole(topic, of: order) }
+  }
+
+  private func requireWhole(_ topic: TopicName, of order: RestoreOrder) throws {
+    guard topic.namespace == namespace, topic.partition == nil, order.covers(topic) else {
+      throw BrokerError.badRequest(
+        "Invalid topic \(topic): expected a persistent topic of this restore into \(namespace), not a partition or system topic"
+      )
+    }
+  }
+
+  private func requireSame(_ order: RestoreOrder, as present: RestoreOrder) throws {
+    guard present.stage != .abandoning else {
+      throw BrokerError(
+        .conflict,
+        "A restore into \(namespace) is partly abandoned: run `meridian backup restore --abandon --into \(namespace)`")
+    }
+    guard (present.id, present.atMs) == (order.id, order.atMs), present.topics == order.topics else {
+      throw BrokerError(
+        .conflict, "Another restore into \(namespace) is unfinished: \(RestoreOrder.advice(in: namespace))")
+    }
+  }
+
+  private func requireWritable(_ policies: NamespacePolicies) throws {
+    let local: String = store.localCluster
+    guard !ReplicationPlan(namespace: policies, limits: store.cachedLimits(for: namespace), local: local).isLocalDenied
+    else { throw BrokerError(.preconditionFailed, "A residency rule keeps namespace \(namespace) out of \(local)") }
+    guard store.cachedPolicies(for: namespace) != nil else { return }
+    if let refill: RefillOrder = policies.refill { throw BrokerError(.conflict, refill.conflict(in: namespace)) }
+    if let active: String = policies.home?.transition?.to ?? policies.home?.region, active != local {
+      throw BrokerError(.preconditionFailed, "Namespace \(namespace) is active in \(active): restore in that region")
+    }
+  }
+
+  private func requireAbsentHere(_ topic: TopicName) async throws {
+    let isPartitioned: Bool = try await store.storedPartitions(of: topic) != nil
+    if try await broker.catalog.exists(topic) || isPartitioned { throw Self.exists(topic, in: store.localCluster) }
+    guard try await host.schemas.stored(topic).numbered.isEmpty else {
+      throw BrokerError(
+        .conflict, "Topic \(topic) already has a schema: delete it with --force, or restore into another namespace")
+    }
+  }
+
+  /// A region that still has the topic would get its messages a second time.
+  private func requireAbsentElsewhere(_ topic: TopicName) async throws {
+    for region in store.replicationPlan(of: topic)?.remoteClusters.sorted() ?? [] {
+      for log in [topic, topic.partition(0)] {
+        let exists: Bool
+        do { exists = try await host.exists(log, in: region) } catch {
+          throw BrokerError(
+            .preconditionFailed,
+            "Failed to check that region \(region) does not have \(topic) (\(error)): "
+              + "try again, or restore into another namespace")
+        }
+        if exists { throw Self.exists(topic, in: region) }
+      }
+    }
+  }
+
+  private static func exists(_ topic: TopicName, in region: String) -> BrokerError {
+    BrokerError(
+      .conflict,
+      "Topic \(topic) already exists in region \(region), and a restore never overwrites a topic: "
+        + "stop its clients and delete it in all regions, or restore into another namespace")
+  }
+
+  // MARK: Importing
+
+  package func create(_ topic: RestoredTopic, startedAtMs: Int64) async throws {
+    let name: TopicName = topic.name
+    try await requireWhole(name, of: order(startedAtMs: startedAtMs))
+    let limit: Int = broker.configuration.maxNumPartitionsPerPartitionedTopic
+    guard topic.partitions >= 0, topic.partitions <= limit else {
+      throw BrokerError.badRequest(
+        "Topic \(name) has \(topic.partitions) partitions: expected 0 to maxNumPartitionsPerPartitionedTopic (\(limit))"
+      )
+    }
+    let stored: Int? = try await broker.catalog.exists(name) ? 0 : store.storedPartitions(of: name)
+    guard stored ?? topic.partitions == topic.partitions else {
+      throw BrokerError(
+        .conflict, "Topic \(name) has \(stored ?? 0) partitions, but the backup has \(topic.partitions)")
+    }
+    try await storeSchemas(topic.schemaHistory(), of: name)
+    if topic.partitions > 0, stored == nil {
+      do {
+        try await store.createPartitionedTopic(name, PartitionedTopicMetadata(partitions: topic.partitions))
+      } catch let error as PolicyError where error.kind == .conflict {
+        throw BrokerError.notReady("Another request is creating topic \(name): try again")
+      }
+    }
+    _ = try await topic.logs.concurrentMap(atOnce: 16) {
+      try await TopicLog.createEmpty(name: $0.storagePath, in: host.metadata)
+    }
+    if let policies: TopicPolicies = topic.policies, !policies.isEmpty {
+      try await store.updateTopicPolicies(name) { $0 = policies.merged(over: $0) }
+    }
+    if !topic.properties.isEmpty { try await store.updateProperties(of: name) { $0 = topic.properties } }
+  }
+
+  /// A merge gives a number with several meanings the aliases that it had.
+  private func storeSchemas(_ history: [SchemaRecord], of name: TopicName) async throws {
+    guard !history.isEmpty else { return }
+    let meanings: [SchemaSet.Meaning] = history.map(\.meaning)
+    _ = try await host.schemas.merge(meanings, history, into: name, changedAtMs: nil, strategy: .alwaysCompatible)
+    guard Set(try await host.schemas.stored(name).history.map(\.meaning)) == Set(meanings) else {
+      throw BrokerError(.conflict, "The stored schemas of \(name) differ from those in the backup")
+    }
+  }
+
+  /// Only in the log's owner.
+  package func log(_ name: TopicName, startedAtMs: Int64) async throws -> LogImport {
+    let order: RestoreOrder = try await order(startedAtMs: startedAtMs)
+    try requireWhole(name.partitionedTopic, of: order)
+    return LogImport(try await host.topic(name), for: order, in: broker)
+  }
+
+  // MARK: Ending
+
+  /// - Parameter logs: how many the restore has finished. If the order is gone, they show that it was not abandoned.
+  package func open(_ order: RestoreOrder, logs: Int) async throws {
+    try validate(order)
+    guard let policies: NamespacePolicies = try await storedPolicies() else { throw Self.notInProgress(in: namespace) }
+    let stored: Int = try await storedLogs(of: order).count
+    if policies.restore == nil {
+      guard stored >= logs else { throw Self.notInProgress(in: namespace) }
+    } else {
+      try await store.updateNamespace(namespace) {
+        guard $0.restore != nil else { throw BrokerError.notReady("Another request has ended the restore: try again") }
+        guard $0.restore == order, order.stage == .importing else { throw Self.notInProgress(in: namespace) }
+        guard stored == logs else {
+          throw BrokerError(
+            .conflict,
+            "The restore has \(stored) topics and partitions instead of \(logs): \(RestoreOrder.advice(in: namespace))")
+        }
+        try requireWritable($0)
+        $0.restore = nil
+      }
+      broker.logger.info("restore finished", metadata: ["namespace": "\(namespace)", "topics": "\(logs)"])
+    }
+    try await host.applyPolicies(of: namespace)
+  }
+
+  package func abandon(startedAtMs: Int64) async throws {
+    guard try await storedPolicies() != nil else { return }
+    let policies: NamespacePolicies = try await store.updateNamespace(namespace) {
+      guard $0.restore?.startedAtMs == startedAtMs else { return }
+      if $0.restore?.stage == .reserving { $0.restore = nil } else { $0.restore?.stage = .abandoning }
+    }
+    guard let order: RestoreOrder = policies.restore, order.startedAtMs == startedAtMs else { return }
+    try await host.applyPolicies(of: namespace)
+    let topics: [TopicName] = order.topics ?? store.partitionedTopics(in: namespace, domain: .persistent)
+    try await removeLogs(storedLogs(of: order), of: order)
+    for topic in topics {
+      guard try await unfinished() == order else { return }
+      let partitions: Int = try await store.storedPartitions(of: topic) ?? 0
+      try await store.removePartitionedTopic(topic)
+      // Until now, any request could create a partition again.
+      try await removeLogs((0..<partitions).map(topic.partition), of: order)
+      try await host.schemas.remove(topic)
+      try await store.deleteTopicPolicies(topic, keepingGlobal: true)
+    }
+    if order.topics == nil, policies.protection == nil, try await unfinished() == order {
+      try await broker.deleter.deleteNamespace(namespace, force: broker.configuration.forceDeleteNamespaceAllowed)
+    } else {
+      try await store.updateNamespace(namespace) { if $0.restore == order { $0.restore = nil } }
+    }
+    broker.logger.warning("restore abandoned", metadata: ["namespace": "\(namespace)"])
+  }
+
+  private func removeLogs(_ names: [TopicName], of order: RestoreOrder) async throws {
+    _ = try await names.concurrentMap(atOnce: 16) {
+      // A repeated request may have finished first, after which the name is free again.
+      if try await broker.catalog.exists($0), try await unfinished() == order { try await host.removeTopic($0) }
+    }
+  }
+
+  // MARK: Reading
+
+  static func notInProgress(in namespace: NamespaceName) -> BrokerError {
+    BrokerError(.preconditionFailed, "The restore into \(namespace) is no longer in progress")
+  }
+
+  private func order(startedAtMs: Int64) async throws -> RestoreOrder {
+    guard let policies: NamespacePolicies = try await storedPolicies(), let order: RestoreOrder = policies.restore,
+      order.startedAtMs == startedAtMs, order.stage == .importing
+    else { throw Self.notInProgress(in: namespace) }
+    try requireWritable(policies)
+    return order
+  }
+
+  private func storedPolicies() async throws -> NamespacePolicies? {
+    do { return try await store.policies(for: namespace) } catch let error as PolicyError where error.kind == .notFound
+    {
+      return nil
+    }
+  }
+
+  private func storedLogs(of order: RestoreOrder) async throws -> [TopicName] {
+    var (names, after): ([TopicName], TopicName?) = ([], nil)
+    repeat {
+      let page: [TopicName] = try await broker.catalog.listTopics(in: namespace, after: after, limit: 10_000)
+      names += page.filter(order.covers)
+      after = page.last
+    } while after != nil
+    return names
+  }
+}
