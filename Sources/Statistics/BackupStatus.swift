@@ -17,6 +17,8 @@ package struct BackupStatus: Codable, Hashable, Sendable {
   package var to: String
   package var series: String
   package var keepMs: Int64
+  /// The time between two rounds.
+  package var intervalMs: Int64 = 30_000
   package var asOfMs: Int64
   /// When the series started.
   package var enabledAtMs: Int64

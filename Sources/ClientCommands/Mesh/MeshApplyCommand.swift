@@ -25,6 +25,10 @@ struct MeshApplyCommand: AsyncParsableCommand {
       Keys under a namespace's `policies`:
       \(list(SettingsReader.policyKeys))
 
+      `protection` has the field keep. `backup` has to and keyFile, and optionally keep,
+      maxBacklog, location, endpoint, bucketRegion and credentialsFile, as in
+      `meridian backup enable`. Only the value `off` removes either; --prune does not.
+
       Keys under a topic in `topicPolicies` and `globalTopicPolicies`:
       \(list(SettingsReader.topicPolicyKeys))
 

@@ -29,7 +29,8 @@ function describe({ data, isStale, ageSeconds }) {
     const title = `The console has no current data from ${data.region}`;
     return { regions, witnesses, links, active, risk, title, state: STATES.unknown, problems: [] };
   }
-  return { regions, witnesses, links, active, risk: data.risk, problems: data.problems, autoFailover: data.autoFailover, ...headline(data.verdict, regions, links) };
+  const { risk, problems, autoFailover, backups } = data;
+  return { regions, witnesses, links, active, risk, problems, autoFailover, backups, ...headline(data.verdict, regions, links) };
 }
 
 const age = (seconds) => (Number.isFinite(seconds) ? `${format.seconds(Math.ceil(seconds))} old` : "no data");

@@ -1,4 +1,5 @@
 import { cancelButton, enableButton, failoverButton, pauseButton, releaseButton, verifyButton } from "./actions.js";
+import { backupsCard } from "./backups.js";
 import * as format from "./format.js";
 import { localList } from "./lists.js";
 import { automaticFailover } from "./page-overview.js";
@@ -33,6 +34,7 @@ export function namespacePage({ namespace }) {
       data.autoFailover && automaticFailover(data.autoFailover),
       pausesCard(data.pauses.map(({ value, ...source }) => ({ ...source, ...value }))),
       data.links.length > 0 && links(data),
+      data.backups && backupsCard(data.backups),
       summary.isLocal && topicList(`Topics in ${user().region}`, { namespace }),
     ];
   });

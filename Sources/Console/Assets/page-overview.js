@@ -1,4 +1,5 @@
 import { enableButton, failoverButton } from "./actions.js";
+import { backupsCard } from "./backups.js";
 import { history } from "./charts.js";
 import { diagram } from "./diagram.js";
 import { h } from "./dom.js";
@@ -46,6 +47,7 @@ export function overviewPage() {
       others.length > 0 && card("Notices", notices(others)),
       data.autoFailover && automaticFailover(data.autoFailover),
       localList("Links", data.links, { columns: COLUMNS, key: (link) => link.name, none: "There are no links." }),
+      data.backups && backupsCard(data.backups),
     ];
   });
 }

@@ -61,6 +61,8 @@ struct PolicyValueReader {
       }
     case is String.Type, is any PolicyWord.Type: return .string(try nodes.value(node, key) { $0 })
     case is [String].Type: return .array(try nodes.words(node, key).map(JSONValue.string))
+    case is BackupPolicy.Type, is NamespaceProtection.Type:
+      return try SafeguardReader(nodes: nodes).value(node, of: key)
     case is JSONValue.Type: return try offloadPolicy(node, key)
     case is BandwidthLimit.Type where node.mapping == nil:
       return .object(["bytesPerSecond": .integer(try nodes.value(node, key, RateText.read))])
@@ -87,6 +89,11 @@ struct PolicyValueReader {
       }
     }
     return .object(fields)
+  }
+
+  /// A number in the unit of a field of the admin API.
+  func number(_ node: YAMLNode, named name: String, as field: String) throws -> JSONValue {
+    try nodes.value(node, name) { text throws(InputError) in try number(text, Unit(field: field), of: name) }
   }
 
   private func number(_ text: String, _ unit: Unit, of key: String) throws(InputError) -> JSONValue {

@@ -132,7 +132,7 @@ package struct SettingsReader {
     for policy in table {
       guard let node = policies[policy.key] else { continue }
       let given: JSONValue = try PolicyValueReader(nodes: nodes).value(node, of: policy)
-      settings[policy.key] = try checked(node, policy.key) { try policy.canonical(given) }
+      settings[policy.key] = try given == .null ? given : checked(node, policy.key) { try policy.canonical(given) }
     }
     if let node = policies["backlogQuota"] { try readQuotas(node, into: &settings) }
   }

@@ -62,6 +62,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .pause: "replication pause"
     case .quorumState: "replication quorum"
     case .backlogLimit: "backlog limit"
+    case .backup: "backup"
     case .lagTarget: "lag target"
     case .bottleneck: "bottleneck"
     case .diskSpace: "disk space"

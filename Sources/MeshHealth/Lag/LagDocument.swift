@@ -29,6 +29,7 @@ public struct LagDocument: Encodable, Sendable {
   let missingClients: [ClientArrival]?
   let abandonedTransactions: [AbandonedTransaction]?
   let refusedReplicators: [ReplicatorRefusal]?
+  let backups: [BackupHealth]?
   let subscriptions: MeshSubscriptions?
 
   /// The document of one moment.
@@ -49,6 +50,7 @@ public struct LagDocument: Encodable, Sendable {
     missingClients = lag.missingClients.isEmpty ? nil : lag.missingClients
     abandonedTransactions = lag.abandonedTransactions.isEmpty ? nil : lag.abandonedTransactions
     refusedReplicators = lag.refusedReplicators.isEmpty ? nil : lag.refusedReplicators
+    backups = lag.backups.isEmpty ? nil : lag.backups
     subscriptions = lag.subscriptions
   }
 }

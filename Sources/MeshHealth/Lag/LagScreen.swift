@@ -74,7 +74,7 @@ public struct LagScreen: Sendable {
     let news: [String] = [
       lag.losslessTakeover,
       findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
-      findings.stalledTopics.first?.headline, findings.canaryHeadline,
+      findings.stalledTopics.first?.headline, findings.canaryHeadline, findings.headline(of: .backup),
       sentences.headline, subscriptions?.headline,
     ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
@@ -87,7 +87,7 @@ public struct LagScreen: Sendable {
       escaped(sentences.epochs), escaped(sentences.load),
       escaped(sentences.losses), tables.matrix, tables.links, style.history ? tables.history : [],
       escaped(sentences.gaps), tables.namespaces, subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
-      escaped(notices),
+      escaped(sentences.backups), escaped(notices),
     ]
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
@@ -109,6 +109,7 @@ public struct LagScreen: Sendable {
     if let quorumHeadline { parts.append(quorumHeadline) }
     if let canaries = findings.canaryHeadline { parts.append(canaries) }
     if let limitHeadline { parts.append(limitHeadline) }
+    if let backup = findings.headline(of: .backup) { parts.append(backup) }
     if let subscriptions { parts.append(subscriptions.headline) }
     if let takeover = lag.losslessTakeover { parts.insert(takeover, at: 0) }
     return ([verdict.name] + parts).joined(separator: "  ").printable

@@ -87,6 +87,8 @@ struct LagSentences {
     return lines + (rest > 0 ? ["and \(rest) more; `meridian failover status` lists them"] : [])
   }
 
+  var backups: [String] { limited(findings.with(.backup)) { ["BACKUP: \($0.sentences)"] } }
+
   var epochs: [String] { limited(findings.with(.epochs)) { ["EPOCHS: \($0.sentences)"] } }
 
   var load: [String] {

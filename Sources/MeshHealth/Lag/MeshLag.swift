@@ -120,6 +120,7 @@ public struct MeshLag: Sendable, Equatable {
   var missingClients: [ClientArrival] = []
   var abandonedTransactions: [AbandonedTransaction] = []
   var refusedReplicators: [ReplicatorRefusal] = []
+  var backups: [BackupHealth] = []
   /// The last report that the mesh has of each silent region whose figures here come from this machine's memory.
   var meshReports: [String: RegionStatus] = [:]
   /// Nil unless they were asked for.
@@ -153,6 +154,7 @@ public struct MeshLag: Sendable, Equatable {
       // A Pulsar cluster reports no link of its own.
       copy.refusedReplicators = refusedReplicators.filter { Set([$0.from, $0.to]) == [link.from, link.to] }
       copy.autoFailover = autoFailover.filter { $0.voters.contains(link.from) && $0.voters.contains(link.to) }
+      copy.backups = []
       copy.notices = notices.filter { $0.region == link.to }
       copy.silentSources = silentSources.filter { $0.from == link.from && $0.to == link.to }
     }
@@ -170,8 +172,9 @@ public struct MeshLag: Sendable, Equatable {
       copy.missingClients.removeAll { $0.namespace.description != namespace }
       copy.abandonedTransactions.removeAll { $0.namespace != namespace }
       copy.refusedReplicators.removeAll { $0.namespace != namespace }
+      copy.backups.removeAll { $0.report.namespace != namespace }
       copy.notices.removeAll { $0.namespace != namespace }
-      let sources = Set(copy.relevantLinks.map(\.from))
+      let sources = Set(copy.relevantLinks.map(\.from) + copy.backups.map(\.region))
       copy.regions.removeAll { !$0.wasAsked && $0.ageSeconds != nil && !sources.contains($0.name) }
       let names = copy.regions.map(\.name)
       copy.silentSources.removeAll { !names.contains($0.from) }

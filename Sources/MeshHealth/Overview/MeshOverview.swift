@@ -36,6 +36,7 @@ package struct MeshOverview: Encodable {
   let links: [Link]
   let active: [ActiveRegion]
   let autoFailover: AutoFailoverOverview?
+  let backups: BackupOverview?
   let risk: String
   let problems: [MeshProblem]
 
@@ -61,6 +62,7 @@ package struct MeshOverview: Encodable {
     }
     witnesses = OverviewWitness.all(joined: tenants == nil ? reports.witnesses ?? [] : [], votes: votes)
     autoFailover = AutoFailoverOverview(lag.autoFailover)
+    backups = BackupOverview(lag.backups)
     risk = RiskSentence(lag: lag, regions: regions, statuses: view.currentStatuses).text
     problems = MeshProblem.all(in: findings)
   }

@@ -6,12 +6,13 @@ import Statistics
 struct TenantView {
   private let view: MeshView
   private let region: String
+  private let tenants: Set<String>?
   /// The regions that this region sends each visible namespace to.
   private var destinations: [String: [String]] = [:]
 
   /// - Parameter tenants: nil for all tenants.
   init(_ view: MeshView, local: RegionStatus, tenants: Set<String>?) {
-    (self.view, region) = (view, local.region)
+    (self.view, region, self.tenants) = (view, local.region, tenants)
     for state in local.namespaces where state.exists && tenants?.contains(Self.tenant(of: state.namespace)) != false {
       destinations[state.namespace] = state.destinations
     }
@@ -44,7 +45,15 @@ struct TenantView {
     lag.abandonedTransactions = all.abandonedTransactions.filter { shows($0.namespace) }
     lag.refusedReplicators = all.refusedReplicators.filter { shows($0.namespace) }
     lag.quorums = all.quorums.filter { shows($0.quorum.namespace) }
+    lag.backups = all.backups.filter(isVisible).map(\.withoutErrors)
     return lag
+  }
+
+  /// A namespace that is backed up here need not be replicated.
+  private func isVisible(_ backup: BackupHealth) -> Bool {
+    let namespace: String = backup.report.namespace
+    guard backup.region == region else { return destinations[namespace]?.contains(backup.region) == true }
+    return tenants?.contains(Self.tenant(of: namespace)) != false
   }
 
   private static func tenant(of namespace: String) -> String { String(namespace.prefix { $0 != "/" }) }

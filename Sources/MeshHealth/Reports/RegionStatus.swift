@@ -36,6 +36,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var votes: [VoterReport]?
   /// Nil if nothing is saturated or filling up.
   package var load: RegionLoad?
+  /// The worst first. Nil if the region backs up no namespace.
+  package var backups: [BackupReport]?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.
@@ -67,6 +69,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
       names.append(blocked.namespace)
     }
     names += (refusedReplicators ?? []).map(\.namespace)
+    names += (backups ?? []).map(\.namespace)
     guard (abandonedTransactions ?? []).allSatisfy({ $0.id.allSatisfy("0123456789:".contains) }) else {
       throw PolicyError(.badRequest, "Lag report contains an invalid transaction ID")
     }
@@ -117,6 +120,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     quorums = quorums.map { Array($0.prefix(max(1, limit))) }
     blockedRelays = blockedRelays.map { Array($0.prefix(max(1, limit))) }
     missingClients = missingClients.map { Array($0.prefix(max(1, limit))) }
+    backups = backups.map { Array($0.prefix(max(1, limit))) }
     votes = votes.map { Array($0.sorted { $0.urgency > $1.urgency }.prefix(max(1, limit))) }
     // A part of the list would look like all of it.
     subscriptions = subscriptions.flatMap { $0.count > limit ? nil : SubscriptionLag.shortened($0, toList: 0) }

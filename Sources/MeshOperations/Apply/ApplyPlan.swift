@@ -13,6 +13,8 @@ package struct ApplyPlan: OperationPlan {
     /// While elections are on, regions refuse other clusters and a weaker quorum.
     case loosenElections
     case tenants, namespaces
+    /// Every region is protected before a policy can discard its messages.
+    case protection
     /// Overrides are marked, and sync is stopped, before a value could spread.
     case isolation
     /// A destination has its retention before the first message is sent to it.
@@ -26,6 +28,8 @@ package struct ApplyPlan: OperationPlan {
     case awaitLinks, quorums
     case leaveNamespaces, narrowReplication, narrowRelays, narrowAllowed, narrowTenants, leaveRegions
     case liftLastDenials, elections
+    /// Last, so that an unavailable object store delays no other step.
+    case backups
   }
 
   /// What a step or a problem belongs to.

@@ -80,6 +80,10 @@ package struct DeclaredPolicy: Sendable {
   }
 
   private static func fieldNames(of value: Any) -> [String]? {
+    // Its properties have other names than its fields, and brokers choose its series.
+    if value is BackupPolicy {
+      return ["to", "endpoint", "bucketRegion", "credentialsFile", "keyFile", "keepMs", "maxBacklogBytes", "location"]
+    }
     let mirror: Mirror = Mirror(reflecting: value)
     guard mirror.displayStyle == .struct, !(value is NameMap<DispatchRate>) else { return nil }
     return mirror.children.compactMap { $0.label.map { String($0.trimmingPrefix("_")) } }

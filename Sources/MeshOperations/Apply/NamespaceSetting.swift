@@ -15,6 +15,10 @@ package struct NamespaceSetting: Sendable {
   package static let quorum: String = "replicationQuorum"
   package static let retention: String = "retention"
   package static let enforcedDeny: String = "enforcedResidencyDeny"
+  package static let protection: String = "protection"
+  package static let backup: String = "backup"
+  /// The policies that undo mistakes. Omitting one from a file can be such a mistake, so only `off` removes it.
+  package static let safeguards: [String] = [protection, backup]
   static let denyLists: [String] = ["residencyDeny", enforcedDeny]
   static let allowed: String = "allowedClusters"
   static let subscriptionRates: String = "dispatchRateBySubscription"
@@ -115,6 +119,16 @@ package struct NamespaceSetting: Sendable {
       return true
     }
     return values[key] == policy?.shownIfUnset || values[key] == .array([])
+  }
+
+  /// What is lost if a safeguard changes from `old` to `new`; nil if nothing is.
+  func weakening(from old: JSONValue?, to new: JSONValue?) -> String? {
+    let field: String = key == Self.backup ? "keepMs" : "keepSeconds"
+    guard Self.safeguards.contains(key), case .integer(let before)? = old?.namedValues[field] else { return nil }
+    guard case .integer(let after)? = new?.namedValues[field] else {
+      return key == Self.backup ? "ends" : "ends, and the data that only it has kept is trimmed"
+    }
+    return after < before ? "keeps data for a shorter time, and older data is deleted" : nil
   }
 
   /// Whether brokers may discard stored messages sooner with `new` than with `old`.

@@ -67,6 +67,12 @@ struct SettingsDiff {
     }
     guard !Self.areEqual(new, old), view.isComplete || !isQuorum else { return }
     let step: SettingStep = try SettingStep(setting, of: name, in: region, from: old, to: new)
+    guard !NamespaceSetting.safeguards.contains(key) else {
+      let label: String = "\(setting.label(in: name)) in \(region.name)"
+      guard declared != nil else { return plan.keep("\(label), which only `\(key): off` removes") }
+      if let loss = setting.weakening(from: old, to: new) { plan.report(.warning, "the \(label) \(loss)") }
+      return plan.add(key == NamespaceSetting.backup ? .backups : .protection, [step.line], step.action)
+    }
     // Removing a subscription's roles opens it, so that follows the revocations.
     let isAccess: Bool = setting.isGrant || setting.section == .subscriptionGrants && new == nil
     let phase: ApplyPlan.Phase = isQuorum ? .quorums : isAccess ? .access : .policies

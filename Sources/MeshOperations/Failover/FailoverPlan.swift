@@ -100,9 +100,15 @@ package struct FailoverPlan: Encodable, Sendable {
       sources: survey.states.keys.sorted().filter { $0 != target.name }.compactMap { mesh[$0] }, survey: survey,
       address: address, isForced: isForced, settings: settings, policies: policies, facts: known,
       application: application, group: mesh.group)
-    let checks: [PlanCheck] = await coverage(of: members, inspection) + inspection.run()
+    let checks: [PlanCheck] =
+      await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
     findings = (situation.findings + checks.flatMap(\.findings)).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
+  }
+
+  private func backups(of members: Set<String>, _ target: FailoverState, in mesh: FailoverMesh) -> [PlanCheck] {
+    BackupCheck(namespace: namespace, target: to, receivers: target.destinations.filter { unreachable[$0] == nil })
+      .run(on: members.sorted().compactMap { mesh[$0]?.reports.local ?? mesh.lastReport(of: $0)?.status })
   }
 
   /// What the findings of a ``Readiness`` cover.

@@ -37,11 +37,20 @@ package struct RefillOperation: MeshOperation {
     do {
       try await proposal.setup.apply()
       let notes: [String] = try await coordinator.run(proposal.plan)
-      return try await notes + openIfComplete(after: proposal)
+      return try await notes + regionalPolicies(after: proposal) + openIfComplete(after: proposal)
     } catch {
       let isSuperseded: Bool = (error as? FailoverError)?.kind == .superseded
       throw MeshError(lines: ["\(error)"] + (isSuperseded ? [] : [proposal.unfinished]))
     }
+  }
+
+  /// No other region knows which of them the target had.
+  private func regionalPolicies(after proposal: RefillRequest.Proposal) -> [String] {
+    guard request.topic == nil, !proposal.plan.replaces else { return [] }
+    return [
+      "A refill does not copy backup and protection. If \(proposal.plan.order.region) has lost them, set them again with "
+        + "`meridian backup enable` and `meridian namespaces protect`, or with `meridian mesh apply`"
+    ]
   }
 
   /// Returns what to tell the operator about a target that was closed to clients.

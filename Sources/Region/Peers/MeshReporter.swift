@@ -168,6 +168,7 @@ package final class MeshReporter: MeshReporting {
     book.withLockedValue { book in for part in parts { book.adopt(part.book, now: .now) } }
     unreachable.withLockedValue { $0 = Set(report.links.filter { $0.state == .down }.map(\.to)) }
     let votes: [VoterReport]? = await VoteReports(broker: broker).reports()
+    let backups: [BackupReport]? = BackupReport.listed(await broker.backups.statuses())
     let own = await part(isRoutine: isRoutine)
     let surveys = [own.survey] + parts.map(\.survey)
 
@@ -191,6 +192,7 @@ package final class MeshReporter: MeshReporting {
     status.addSafeguards(of: surveys)
     status.votes = votes
     status.load = RegionLoad(uniting: ([own] + parts).compactMap(\.load))
+    status.backups = backups
     status.missingClients = arrivals.observe(surveys)
     if parts.count == others.count, surveys.allSatisfy({ $0.blockedRelays != nil }) {
       status.blockedRelays = BlockedRelay.uniting(surveys.flatMap { $0.blockedRelays ?? [] })

@@ -23,6 +23,7 @@ struct RandomMesh: RandomNumberGenerator {
     #"{"retentionTimeInMinutes":90,"retentionSizeInMB":-1}"#, #"{"retentionTimeInMinutes":-1,"retentionSizeInMB":-1}"#,
     #"{"maxInactiveDurationSeconds":5}"#, #"{"tickTime":5,"active":true}"#, #"{"allowAutoTopicCreation":false}"#,
     #"{"allowAutoSubscriptionCreation":true}"#, #"{"entryFilterNames":"1"}"#,
+    #"{"keepSeconds":60}"#, #"{"to":"s3://vault/a b","keyFile":"/k: 1","keepMs":1500,"location":"007"}"#,
   ]
   private static let ofNamespaces = choices(DeclaredPolicy.all)
   private static let ofTopics = choices(DeclaredPolicy.ofTopics)

@@ -50,6 +50,7 @@ struct NamespaceDirectory {
     var allowedClusters: [String]?
     var failover: NamespaceHome?
     var autoFailover: AutoFailoverOverview?
+    var backups: BackupOverview?
     var quorums: [Reported<NamespaceQuorum>] = []
     var subscriptions: [Reported<SubscriptionLag>] = []
     var pauses: [Reported<ReplicationPause>] = []
@@ -115,6 +116,8 @@ struct NamespaceDirectory {
     }
     details.autoFailover = AutoFailoverOverview(
       of: summary.namespace, voter: own == nil ? nil : policies.localCluster, in: members)
+    details.backups = BackupOverview(
+      of: summary.namespace, in: summary.regions, members: members, showsErrors: observes)
     details.quorums = reported(by: summary.regions) { ($0.quorums ?? []).filter { $0.namespace == summary.namespace } }
     details.subscriptions = reported(by: summary.regions) {
       ($0.subscriptions ?? []).filter { $0.namespace == summary.namespace }
