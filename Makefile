@@ -76,11 +76,12 @@ soak: build ## Run three regions of two brokers under faults and failovers for M
 	@scripts/venv.sh
 	@$(MEASURE) Tests/Soak/soak.py --minutes $(MINUTES) $(SOAK)
 
-drills: build ## Run the drills of manual and automatic failover; PULSAR_HOME adds the Java client, and MERIDIAN_FRAMEWORKS Go, Rust and Flink
+drills: build ## Run the drills of failover and backup; PULSAR_HOME adds the Java client, and MERIDIAN_FRAMEWORKS Go, Rust and Flink
 	@scripts/venv.sh
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_failover_drills.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -rP -n $(DRILL_WORKERS) --dist load Tests/Interop/test_auto_failover_{drills,sickness}.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q Tests/Interop/test_transactions_drills.py
+	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s -rs Tests/Interop/test_backup*.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_key_rotation.py
 	@scripts/setup.sh haproxy libnss-wrapper
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s -rs Tests/Interop/test_client_libraries.py Tests/Soak/test_flink.py

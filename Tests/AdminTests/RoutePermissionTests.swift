@@ -23,7 +23,7 @@ import Testing
       sources: sources,
       configure: {
         try $0.doorkeeper.use(Authenticator(access))
-        // Whoever is let in gets as far as 413, or the 409 of a missing functions worker, so nothing is changed.
+        // Whoever is let in gets as far as 413, or the error of a missing functions worker or broker, so nothing is changed.
         $0.maximumBodySize = 0
       }, body)
   }
@@ -51,7 +51,7 @@ import Testing
           let isAllowed = try #require(rows.first { $0.first == "\(route.action)" })[column] == "yes"
           let path = route.pattern.replacing(":tenant", with: "public").replacing(":namespace", with: "default")
             .replacing(":range", with: "0x0")
-          let admitted = route.streamsBody ? 409 : 413
+          let admitted = !route.streamsBody ? 413 : route.pattern.contains("/restore/") ? 503 : 409
           #expect(
             await caller.status(route.method, path, "1")
               == (isAllowed ? admitted : role == "unauthenticated" ? 401 : 403),

@@ -4,7 +4,9 @@ struct ConfigurationChecks {
   /// The shared policy values that could be read, by namespace and region.
   let policies: [String: [String: [String: String]]]
 
-  var findings: [Finding] { [incomplete, closed, statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 } }
+  var findings: [Finding] {
+    [incomplete, closed, statuses.flatMap(restores), statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 }
+  }
 
   private var incomplete: [Finding] {
     statuses.filter { !$0.isComplete }.map {
@@ -21,6 +23,15 @@ struct ConfigurationChecks {
         .closed, .warning, of: .init(region: $0.region), "the region is closed to clients until its refill ends",
         remedy: "Refill each namespace with `meridian replication refill`, or run "
           + "`meridian replication open --region \($0.region)`.")
+    }
+  }
+
+  private func restores(in status: RegionStatus) -> [Finding] {
+    (status.restoring ?? []).map {
+      Finding(
+        .restore, .warning, of: .init(region: status.region, namespace: $0),
+        "the restore into \($0) is unfinished, so its topics are closed to clients",
+        remedy: "If its command has stopped, repeat it, or run `meridian backup restore --abandon --into \($0)`.")
     }
   }
 

@@ -11,6 +11,7 @@ extension Finding {
     case lastKnownCertificate
     /// A rebuilt region does not admit clients yet.
     case closed
+    case restore
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic

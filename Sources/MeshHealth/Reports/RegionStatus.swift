@@ -30,6 +30,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var refusedReplicators: [ReplicatorRefusal]?
   /// True while a rebuilt region is closed to clients.
   package var isClosed: Bool?
+  /// Some of the namespaces that have an unfinished restore. Nil if there are none.
+  package var restoring: [String]?
   /// The failovers to this region whose clients have not all arrived. Nil if there are none.
   package var missingClients: [ClientArrival]?
   /// Nil if the region votes on no namespace.
@@ -55,6 +57,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     var regions = [region] + origins.map(\.origin.region) + contacts.map(\.origin.region)
     var names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
     names += report.links.flatMap { $0.gapsByNamespace ?? [] }.compactMap(\.namespace)
+    names += restoring ?? []
     regions += (missingClients ?? []).map(\.region) + namespaces.compactMap(\.active?.region)
     for vote in votes ?? [] {
       regions += vote.policy.voters + [vote.activeRegion]

@@ -185,7 +185,11 @@ package final class MeshReporter: MeshReporting {
     status.removeInboundGaps(reportedBy: own.book.statuses.filter(\.isFresh).map(\.status))
     status.markAcceptedGaps(others: own.book.statuses.map(\.status))
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
-    status.unservedCursors = surveys.flatMap(\.unservedCursors)
+    status.restoring = namespaces.restoring
+    // The replicators of a restored topic start when it opens.
+    status.unservedCursors = surveys.flatMap(\.unservedCursors).filter {
+      (try? TopicName($0.topic)).flatMap(broker.policies.restoreOrder) == nil
+    }
     status.stalledConsumers = StalledConsumer.longest(of: surveys.flatMap { $0.stalledConsumers ?? [] })
     status.abandonedTransactions = AbandonedTransaction.listed(surveys.flatMap { $0.abandonedTransactions ?? [] })
     status.refusedReplicators = ReplicatorRefusal.listed(surveys.flatMap { $0.refusedReplicators ?? [] })

@@ -10,6 +10,7 @@ final class NamespaceStates: Sendable {
     var replicated: [NamespaceName]
     var destinations: Set<String>
     var withheld: [NamespaceName: [String: WithholdingCause]]
+    var restoring: [NamespaceName]
     var states: [NamespaceName: NamespaceState] = [:]
   }
 
@@ -20,6 +21,9 @@ final class NamespaceStates: Sendable {
 
   /// The regions that a namespace replicates to.
   var destinations: Set<String> { withCache { $0.destinations } }
+
+  /// See ``RegionStatus/restoring``.
+  var restoring: [String]? { withCache { $0.restoring.isEmpty ? nil : $0.restoring.prefix(20).map(\.description) } }
 
   /// - Parameter others: the other regions, which know what they replicate here.
   func all(others: [RegionStatus], surveys: [TopicSurvey.Result]) -> [NamespaceState] {
@@ -59,7 +63,8 @@ final class NamespaceStates: Sendable {
     let plans = replicated.compactMap { broker.policies.replicationPlan(in: $0) }
     return Cache(
       revision: revision, replicated: replicated, destinations: Set(plans.flatMap(\.remoteClusters)),
-      withheld: broker.policies.withheldRegions())
+      withheld: broker.policies.withheldRegions(),
+      restoring: broker.policies.namespaces().filter { broker.policies.cachedPolicies(for: $0)?.restore != nil })
   }
 
   private func describe(_ name: NamespaceName) -> NamespaceState {
