@@ -12,6 +12,8 @@ public struct TopicDeletionReport: Codable, Hashable, Sendable {
     case notReplicated
     /// The region runs Apache Pulsar or Meridian 0.1, and keeps the topic.
     case unsupported
+    /// The namespace is protected in the region, which could not be asked beforehand. It keeps the topic.
+    case protected
   }
 
   /// One region's part.

@@ -28,6 +28,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case coordinator = 27
   case readiness = 28
   case revocationCheck = 29
+  case protectionCheck = 30
 }
 
 /// A request that one region sends to another over a link.

@@ -20,6 +20,10 @@ extension LinkTopicUse: RoutableMessage {
   package var subject: LinkSubject { .topic(topic) }
 }
 
+extension LinkProtectionCheck: RoutableMessage {
+  package var subject: LinkSubject { .topic(topic) }
+}
+
 extension LinkTopicDeletion: RoutableMessage {
   package var subject: LinkSubject { .topic(topic) }
 }

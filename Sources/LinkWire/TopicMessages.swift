@@ -12,6 +12,13 @@ extension LinkTopicUse: LinkMessage {
   public static var kind: LinkMessageKind { .topicUse }
 }
 
+extension LinkProtectionCheck: LinkMessage {
+  /// What the receiver answers on success.
+  public typealias Reply = LinkProtectionCheckReply
+  /// Identifies the message on the wire.
+  public static var kind: LinkMessageKind { .protectionCheck }
+}
+
 extension LinkTopicDeletion: LinkMessage {
   /// What the receiver answers on success.
   public typealias Reply = LinkTopicDeletionReply

@@ -204,7 +204,7 @@ package final class SchemaRegistry: Sendable {
   /// - Parameter region: whose history it is, if that is known.
   package func merge(
     _ offer: [SchemaSet.Meaning], _ records: [SchemaRecord], into topic: TopicName, changedAtMs: Int64?,
-    strategy: SchemaCompatibilityStrategy, from region: String? = nil
+    strategy: SchemaCompatibilityStrategy, from region: String? = nil, isProtected: Bool = false
   ) async throws -> SchemaSet.Merge {
     let prefix: String = prefix(topic)
     var hasAdded: Bool = false
@@ -217,7 +217,8 @@ package final class SchemaRegistry: Sendable {
       if set.numbered.isEmpty, let changedAtMs, let deletedAtMs = notes.topicDeletedAtMs, changedAtMs <= deletedAtMs {
         return SchemaSet.Merge()
       }
-      let merge: SchemaSet.Merge = set.merging(offer, records, removedThrough: notes.removedThrough, strategy: strategy)
+      let merge: SchemaSet.Merge = set.merging(
+        offer, records, removedThrough: notes.removedThrough, strategy: strategy, isProtected: isProtected)
       guard !merge.additions.isEmpty else { return merge }
       for record in merge.additions {
         guard try await store.add(record, to: prefix) else { break }

@@ -43,10 +43,20 @@ package struct RegionLoad: Codable, Sendable, Equatable {
   package var disks: [FillingDisk]
   /// The bytes per second that the largest writers have stored in the last minutes, by tenant. Empty unless a disk fills.
   package var writers: [String: Double]
+  /// The seconds for which each protected namespace delays trimming. Nil unless a disk fills or is nearly full.
+  package var protected: [String: Int64]?
 
   /// Nil if there is nothing to report.
-  package init?(bottlenecks: [Bottleneck], disks: [FillingDisk], writers: [String: Double]) {
-    guard !bottlenecks.isEmpty || !disks.isEmpty else { return nil }
+  package init?(
+    bottlenecks: [Bottleneck], disks: [FillingDisk], writers: [String: Double], protected: [String: Int64] = [:]
+  ) {
+    guard !bottlenecks.isEmpty || !disks.isEmpty || !protected.isEmpty else { return nil }
+    // Those that probably keep the most.
+    func weight(_ item: (key: String, value: Int64)) -> Double {
+      Double(item.value) * (1 + writers[String(item.key.prefix { $0 != "/" }), default: 0])
+    }
+    let listed = protected.sorted { (weight($1), $0.key) < (weight($0), $1.key) }.prefix(Self.mostListed)
+    self.protected = listed.isEmpty ? nil : listed.reduce(into: [:]) { $0[$1.key] = $1.value }
     var seen: Set<String> = []
     self.bottlenecks = Array(bottlenecks.prefix(Self.mostListed))
     self.disks = Array(
@@ -60,6 +70,7 @@ package struct RegionLoad: Codable, Sendable, Equatable {
   package init?(uniting parts: [RegionLoad]) {
     self.init(
       bottlenecks: parts.flatMap(\.bottlenecks), disks: parts.flatMap(\.disks),
-      writers: parts.reduce(into: [:]) { $0.merge($1.writers, uniquingKeysWith: +) })
+      writers: parts.reduce(into: [:]) { $0.merge($1.writers, uniquingKeysWith: +) },
+      protected: parts.reduce(into: [:]) { $0.merge($1.protected ?? [:], uniquingKeysWith: max) })
   }
 }

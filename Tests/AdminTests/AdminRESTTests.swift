@@ -86,6 +86,7 @@ struct AdminRESTTests {
     let bodies = [
       "retention": #"{"retentionTimeInMinutes":1,"retentionSizeInMB":2}"#,
       "persistence": #"{"bookkeeperEnsemble":3,"bookkeeperWriteQuorum":2,"bookkeeperAckQuorum":2}"#,
+      "protection": #"{"keepSeconds":60}"#,
       "replicationBandwidth": #"{"bytesPerSecond":1000000}"#,
       "replicationBacklogLimit": #"{"maxBytes":1048576,"action":"hold"}"#,
       "autoTopicCreation": #"{"allowAutoTopicCreation":true,"topicType":"partitioned","defaultNumPartitions":3}"#,

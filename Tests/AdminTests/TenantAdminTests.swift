@@ -71,6 +71,7 @@ struct TenantAdminTests {
       let delay = #"{"tickTime":1000,"active":false}"#
       for body in [
         #"{"delayed_delivery_policies":\#(delay)}"#, #"{"replicationBandwidth":{"bytesPerSecond":5000}}"#,
+        #"{"protection":{"keepSeconds":60}}"#,
         #"{"replicationWeight":4}"#, #"{"relay":{"links":{"us":["eu"],"eu":["us"]}}}"#,
       ] {
         #expect(await owner.status("PUT", other, body) == 403, "\(body)")

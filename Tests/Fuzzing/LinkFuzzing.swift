@@ -26,6 +26,7 @@ enum LinkFuzzing {
       LinkHome.self, LinkStreamBarrier.self, LinkReadPosition.self, LinkTopicOwner.self, LinkRelay.self,
       LinkRouted.self, LinkSchemas.self, LinkSchemaClaim.self, LinkClientQuery.self, LinkOrderTurn.self,
       LinkOwedEntries.self, LinkElection.self, LinkCoordinator.self, LinkRevocationCheck.self,
+      LinkProtectionCheck.self,
     ]
     return Dictionary(uniqueKeysWithValues: types.map { ($0.kind, $0) })
   }()

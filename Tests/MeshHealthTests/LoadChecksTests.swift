@@ -4,6 +4,15 @@ import Testing
 @testable import MeshHealth
 
 struct LoadChecksTests {
+  @Test func protectionIsNamedOnceWhenADiskIsFull() throws {
+    let region = MeshLag.Region(name: "eu", adminUrl: "", answered: true, isCurrent: true, problem: nil)
+    var lag = MeshLag(asOfMs: 0, regions: [region], links: [], namespaces: [])
+    let load = try #require(RegionLoad(bottlenecks: [], disks: [], writers: [:], protected: ["acme/orders": 7200]))
+    lag.loads["eu"] = RegionLoad(uniting: [load, load])
+    let text = "a bookie is running out of disk space, and protection delays trimming in acme/orders (2h00m)"
+    #expect(Finding.all(in: HealthFacts(lag)).with(.diskSpace).map(\.text) == [text])
+  }
+
   @Test func aBusyDestinationIsNamedWithItsTenantInsteadOfTheNetwork() {
     let region = MeshLag.Region(name: "eu", adminUrl: "", answered: true, isCurrent: true, problem: nil)
     let slow = LinkLag(to: "eu", state: .behind, reason: "window full", sinceMs: 0, connected: true)

@@ -83,6 +83,7 @@ public final class TopicSimulation {
     try scenario?.finish()
     if scenario == nil, stage.dice.percent(30) { try FailedLedgerDrill.run(in: self) }
     if scenario == nil, stage.dice.percent(30) { try LostDiskDrill.run(in: self) }
+    if scenario == nil || shape.scenario == .unloading, stage.dice.percent(50) { try ProtectionDrill.run(in: self) }
     stage.tally.note("turns", stage.world.turns)
     stage.tally.note("seconds", Int(stage.now.uptimeNanoseconds / 1_000_000_000))
   }

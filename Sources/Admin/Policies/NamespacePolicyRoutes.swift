@@ -47,6 +47,9 @@ struct NamespacePolicyRoutes {
           if let offload { $0.offloadPolicies = offload }
           $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
+        if endpoint.path == "protection" {
+          try await services.sources.member?.policyUpdater.policiesChanged(request.namespace)
+        }
         if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
         if endpoint.path == "retention" { return try await services.quotaOrRetentionChanged(in: request.namespace) }
         if endpoint.path == "residencyDeny" {

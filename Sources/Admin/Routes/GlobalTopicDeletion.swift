@@ -25,6 +25,7 @@ extension TopicDeletionReport.State {
     case .deleted?: self = .deleted
     case .recreated?: self = .recreated
     case .notReplicated?: self = .notReplicated
+    case .protected?: self = .protected
     case .unsupported?: self = .unsupported
     }
   }

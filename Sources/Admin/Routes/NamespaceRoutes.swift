@@ -75,6 +75,7 @@ struct NamespaceRoutes {
     registerSubscriptions(&routes, one)
     registerQuotas(&routes, one)
     registerPermissions(&routes, one)
+    StorageUsageRoutes(services: services).register(&routes)
   }
 
   private func registerSubscriptions(_ routes: inout RouteBuilder, _ one: String) {

@@ -6,9 +6,10 @@ import Topics
 public final class SchemaAdmin: Sendable {
   private let context: BrokerContext
   private let resolver: PolicyResolver
+  private let protection: ProtectionSurvey
 
-  init(context: BrokerContext, resolver: PolicyResolver) {
-    (self.context, self.resolver) = (context, resolver)
+  init(context: BrokerContext, resolver: PolicyResolver, protection: ProtectionSurvey) {
+    (self.context, self.resolver, self.protection) = (context, resolver, protection)
   }
 
   /// The topic's schema, or one version of it. Throws `schemaNotFound`.
@@ -55,6 +56,8 @@ public final class SchemaAdmin: Sendable {
   public func deleteSchema(of name: TopicName, force: Bool) async throws -> Int64? {
     _ = try await resolver.namespacePolicies(name.namespace)
     try context.policies.requireNoRestore(of: name)
+    // The deletion replicates.
+    try await protection.requireUnprotected(name.partitionedTopic, to: "delete the schema of \(name)")
     return try await context.schemas.delete(name, force: force)
   }
 

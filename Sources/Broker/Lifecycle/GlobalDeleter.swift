@@ -28,6 +28,10 @@ package final class GlobalDeleter: Sendable {
     (self.topics, self.linkAdmission, self.deleter) = (topics, linkAdmission, deleter)
   }
 
+  var protection: ProtectionSurvey {
+    ProtectionSurvey(context: context, replication: replication, linkAdmission: linkAdmission)
+  }
+
   private var courier: GlobalDeletionCourier {
     GlobalDeletionCourier(context: context, replication: replication, deleter: self)
   }
@@ -78,6 +82,7 @@ package final class GlobalDeleter: Sendable {
       guard isPartitioned == (parts != [name]) else {
         throw BrokerError(.topicNotFound, "Topic \(name) is \(isPartitioned ? "not " : "")a partitioned topic")
       }
+      try await protection.requireUnprotected(name, to: "delete topic \(name)")
       id = try await recordDeletion(of: name, parts, force: force)
     }
     try await finishDeletions(of: name)
@@ -121,6 +126,7 @@ package final class GlobalDeleter: Sendable {
     case .deleted: reply.outcome = .deleted
     case .recreated: reply.outcome = .recreated
     case .notReplicated, .unsupported: reply.outcome = .notReplicated
+    case .protected: (reply.outcome, reply.isProtected) = (.notReplicated, true)
     }
     return reply
   }
@@ -148,6 +154,10 @@ package final class GlobalDeleter: Sendable {
       context.configuration.doorkeeper.audit?.record(sender.principal, "delete \(name)", outcome, detail)
     }
     if try await context.loader.deletions.refresh(name)?[id] == nil {
+      if try await context.policies.isProtected(name.namespace) {
+        audit(.refused, "the namespace is protected")
+        return .protected
+      }
       let denied: Set<String> = context.policies.replicationPlan(of: name)?.residencyDenied ?? []
       if denied.contains(sender.region) || denied.contains(id.origin) {
         audit(.refused, "a residency rule denies that region")

@@ -149,10 +149,11 @@ struct GlobalDeletionCourier: Sendable {
       let targets: [GlobalDeletion.Target] = store.cached(delivery.topic)?[delivery.id]?.targets ?? []
       message.regions = targets.filter { $0.outcome != .notReplicated }.map(\.region)
     }
-    switch try await messenger.route(message, to: delivery.target.region).outcome {
+    let reply: LinkTopicDeletionReply = try await messenger.route(message, to: delivery.target.region)
+    switch reply.outcome {
     case .deleted: return .deleted
     case .recreated: return .recreated
-    case .notReplicated: return .notReplicated
+    case .notReplicated: return reply.isProtected ? .protected : .notReplicated
     }
   }
 

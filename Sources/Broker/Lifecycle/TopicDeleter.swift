@@ -66,6 +66,7 @@ public final class TopicDeleter: Sendable {
       await directory.remove(name) { await $0.close() }
       return
     }
+    try await context.policies.requireUnprotected(name.namespace, to: "delete topic \(name)")
     if end != .forsaken { try await standbyGuard.check(name, parts: [name]) }
     if end != .forced {
       // Checked and closed in one: nobody can publish in between. Nothing that may fail comes behind that but the removal,
@@ -95,6 +96,7 @@ public final class TopicDeleter: Sendable {
       throw BrokerError.topicNotFound(name)
     }
     if !context.policies.isBeingDeleted(name) {
+      try await context.policies.requireUnprotected(name.namespace, to: "delete topic \(name)")
       try await standbyGuard.check(name, parts: (0..<count).map { name.partition($0) })
     }
     try context.policies.requireNoRestore(of: name)
@@ -119,6 +121,7 @@ public final class TopicDeleter: Sendable {
   /// Deletes a namespace with everything in it; without `force` only if it has no topics but system topics. Throws
   /// ``PolicyError``, or ``BrokerError`` if the configuration does not allow it.
   public func deleteNamespace(_ namespace: NamespaceName, force: Bool) async throws {
+    try await context.policies.requireUnprotected(namespace, to: "delete namespace \(namespace)")
     guard !force || context.configuration.forceDeleteNamespaceAllowed else {
       throw BrokerError(.notAllowed, "Broker doesn't allow forced deletion of namespaces (forceDeleteNamespaceAllowed)")
     }
@@ -135,6 +138,9 @@ public final class TopicDeleter: Sendable {
 
   /// Deletes a tenant; without `force` only if it has no namespaces. Throws ``PolicyError``.
   public func deleteTenant(_ tenant: String, force: Bool) async throws {
+    for namespace in context.policies.storedNamespaces(of: tenant) {
+      try await context.policies.requireUnprotected(namespace, to: "delete tenant \(tenant)")
+    }
     guard !force || context.configuration.forceDeleteTenantAllowed else {
       throw BrokerError(.notAllowed, "Broker doesn't allow forced deletion of tenants (forceDeleteTenantAllowed)")
     }

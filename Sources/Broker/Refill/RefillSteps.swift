@@ -36,6 +36,7 @@ final class RefillSteps: Sendable {
     case .discard(let id):
       let order: RefillOrder = try await requirePreparation(id, of: name)
       guard order.topic != nil else { throw BrokerError.badRequest("Only the refill of one topic can replace a copy") }
+      try await context.policies.requireUnprotected(name.namespace, to: "replace topic \(name)")
       guard try await topicIfPresent(name)?.drainForRefill(id).isDone != false else {
         throw BrokerError.notReady("The copy has messages that are not replicated yet")
       }
@@ -48,11 +49,15 @@ final class RefillSteps: Sendable {
       let records: [SchemaRecord] = try versions.enumerated().map {
         try SchemaRecord($1, version: $1.version ?? Int64($0))
       }
-      if replacesSchemas, !versions.isEmpty { try await context.schemas.remove(name) }
+      if replacesSchemas, !versions.isEmpty {
+        try await context.policies.requireUnprotected(name.namespace, to: "replace the schemas of \(name)")
+        try await context.schemas.remove(name)
+      }
       let policies: EffectivePolicies = try await resolver.effectivePolicies(
         name, resolver.namespacePolicies(name.namespace))
       let merge: SchemaSet.Merge = try await context.schemas.merge(
-        records.map(\.meaning), records, into: name, changedAtMs: nil, strategy: policies.schemaCompatibility)
+        records.map(\.meaning), records, into: name, changedAtMs: nil, strategy: policies.schemaCompatibility,
+        isProtected: policies.protectionMs != nil)
       answer.note = merge.refusal.map { "its schemas were not restored, because it already has others: \($0)" }
       try await create(name, partitions: partitions)
       for part in partitions > 0 ? (0..<partitions).map({ name.partition($0) }) : [name] where order.covers(part) {

@@ -14,6 +14,7 @@ package struct RegionRefill: RefillSite {
 
   package func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
     var state: RefillState = try await confirmedState(of: namespace)
+    if broker.policies.cachedPolicies(for: namespace)?.protection != nil { state.isProtected = true }
     state.refilled = broker.policies.cachedPolicies(for: namespace)?.refilled
     let home: NamespaceHome = broker.resolver.home(of: namespace)
     (state.epoch, state.activeRegion, state.followsVerdicts) = (home.epoch, home.region, true)

@@ -201,7 +201,7 @@ final class SchemaExchange: SchemaPeers {
     return try await context.schemas.merge(
       offer.meanings.map { try SchemaSet.Meaning($0) }, offer.records.map { try SchemaRecord($0) }, into: topic,
       changedAtMs: offer.hasChangedAtMs ? offer.changedAtMs : nil, strategy: policies.schemaCompatibility,
-      from: sender.region)
+      from: sender.region, isProtected: policies.protectionMs != nil)
   }
 
   func receive(_ message: LinkSchemaClaim, from sender: LinkSender) async throws -> LinkSchemaClaimReply {

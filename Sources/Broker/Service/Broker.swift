@@ -156,7 +156,9 @@ public final class Broker: Sendable {
   }
 
   /// Manages schemas.
-  public var schemas: SchemaAdmin { SchemaAdmin(context: context, resolver: resolver) }
+  public var schemas: SchemaAdmin {
+    SchemaAdmin(context: context, resolver: resolver, protection: globalDeleter.protection)
+  }
 
   /// Unloads, terminates, trims, compacts and offloads topics.
   public var operations: TopicOperations {
@@ -286,6 +288,7 @@ public final class Broker: Sendable {
     linkInbox.register(LinkSubscriptions.self) { try await receiver.receive($0, from: $1) }
     linkInbox.register(LinkRouted.self) { try await routed.receive($0, from: $1) }
     linkInbox.register(LinkTopicUse.self) { try await self.inactiveDeleter.receive($0, from: $1) }
+    linkInbox.register(LinkProtectionCheck.self) { try await self.globalDeleter.protection.receive($0, from: $1) }
     linkInbox.register(LinkTopicDeletion.self) { try await self.globalDeleter.receive($0, from: $1) }
     linkInbox.register(LinkReadPosition.self) { try await self.idResolver.receive($0, from: $1) }
     linkInbox.register(LinkSchemas.self) { try await self.schemaExchange.receive($0, from: $1) }

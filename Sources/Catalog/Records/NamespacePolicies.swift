@@ -26,6 +26,9 @@ public struct NamespacePolicies: Codable, Hashable, Sendable {
     set { record[field.facts.namespace] = newValue == field.form.empty ? Field.Stored?.none : newValue }
   }
 
+  /// Whether a release that would ignore one of these policies must not serve the namespace.
+  var excludesEarlierReleases: Bool { self.protection != nil || self.restore != nil }
+
   /// Refuses new values that make no sense. What an earlier version let in does not block other changes.
   package func check(insteadOf before: NamespacePolicies = NamespacePolicies()) throws(PolicyError) {
     func check(_ field: some PolicyDeclaration) throws(PolicyError) {

@@ -22,6 +22,9 @@ extension PolicyStore {
     case .namespace(let namespace):
       try await update(.namespace(namespace), NamespacePolicies.self, room: .reserve) { present in
         guard var policies = present else { throw Self.missing(namespace) }
+        guard policies.protection == nil else {
+          throw BrokerError.protected(namespace, in: [localCluster], "delete namespace \(namespace)")
+        }
         policies.isBeingDeleted = true
         return policies
       }

@@ -77,6 +77,8 @@ extension PolicyStore {
       guard let present, present.isBeingDeleted != true else { throw Self.missing(namespace) }
       var policies = present
       try change(&policies)
+      // The tenant's deletion could never finish.
+      if policies.protection != nil, isBeingDeleted(tenant: namespace.tenant) { throw Self.missing(namespace) }
       let removed: Set<String> = Set(present.replicationClusters).subtracting(policies.replicationClusters)
       if let home = policies.home?.separating(localCluster, from: removed, nowMs: syncClock.nowMs) {
         (policies.home, policies.migrated) = (home, false)

@@ -300,7 +300,7 @@ public final class PolicyStore: Sendable {
         result = try transform(value)
         try voterGuards.check(result, insteadOf: value, at: key, in: localCluster)
         guard let changed = result else { return nil }
-        let bytes: [UInt8] = try PolicyJSON.encode(changed)
+        let bytes: [UInt8] = try PolicyJSON.encodeStored(changed)
         try RecordRoom.check(bytes, insteadOf: present?.value.count ?? 0, at: key, room: { room() })
         return bytes
       }

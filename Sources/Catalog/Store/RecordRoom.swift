@@ -60,7 +60,7 @@ package enum RecordRoom: CaseIterable, Sendable {
 
   private static func largestPart(of record: [UInt8]) -> String {
     // The hint is optional.
-    guard let fields = try? PolicyJSON.decode(NameMap<JSONValue>.self, from: record, what: "record") else { return "" }
+    guard let fields = try? PolicyJSON.decodeStored(NameMap<JSONValue>.self, from: record, at: "") else { return "" }
     var largest: (name: String, size: Int) = ("", 0)
     for (name, value) in fields {
       let size: Int = (try? PolicyJSON.encode(value))?.count ?? 0

@@ -20,9 +20,18 @@ extension NamespacePolicies: StoredNumbers {
 }
 
 extension PolicyJSON {
+  /// Encodes a record of the metadata store. A leading zero byte makes it unreadable for the releases that must not use it.
+  static func encodeStored(_ value: some Encodable) throws -> [UInt8] {
+    let bytes: [UInt8] = try encode(value)
+    return (value as? NamespacePolicies)?.excludesEarlierReleases == true ? [0] + bytes : bytes
+  }
+
   /// Decodes a record of the metadata store.
-  static func decodeStored<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8], at key: String) throws -> Value {
-    let value: Value = try decode(type, from: bytes, what: "record at \(key)")
+  package static func decodeStored<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8], at key: String) throws
+    -> Value
+  {
+    let value: Value = try decode(
+      type, from: bytes.first == 0 ? Array(bytes.dropFirst()) : bytes, what: "record at \(key)")
     guard (value as? any StoredNumbers)?.hasValidNumbers != false else {
       throw PolicyError(.internalError, "The record at \(key) is damaged: a number is out of range")
     }

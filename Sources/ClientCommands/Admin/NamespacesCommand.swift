@@ -9,6 +9,7 @@ struct NamespacesCommand: AsyncParsableCommand {
     discussion: "Example: meridian namespaces set-clusters demo/orders --clusters us,eu",
     groups: [
       CommandGroup("Namespace", [List.self, Policies.self, Create.self, Delete.self, Topics.self, Unload.self]),
+      CommandGroup("Protection", [ProtectionVerbs.Protect.self, ProtectionVerbs.Unprotect.self]),
       CommandGroup("Subscription", NamespaceSubscriptionVerbs.all),
       CommandGroup(
         "Replication",

@@ -10,7 +10,8 @@ struct TopicDeletionScope: ParsableArguments {
   @Flag(
     help: ArgumentHelp(
       "Delete the topic in every region, including the subscriptions and unreplicated messages there. "
-        + "Unreachable regions delete it when they reconnect."))
+        + "Nothing is deleted if a region answers that it protects the namespace. "
+        + "Unreachable regions delete the topic when they reconnect, unless they protect it."))
   var allRegions: Bool = false
   @OptionGroup var tables: TableOptions = TableOptions(TopicDeletionOutput.table)
 
@@ -53,7 +54,7 @@ enum TopicDeletionOutput {
       for region in report.regions { table.add(region.region, region.state.rawValue, detail(region)) }
       table.print(layout)
     }
-    let keeping = report.regions.filter { $0.state == .unsupported || $0.state == .notReplicated }.map(\.region)
+    let keeping = report.regions.filter { [.unsupported, .notReplicated, .protected].contains($0.state) }.map(\.region)
     guard keeping.isEmpty else {
       throw CommandFailure("\(report.topic) was not deleted in \(keeping.joined(separator: ", ")): delete it there")
     }
@@ -63,9 +64,11 @@ enum TopicDeletionOutput {
     switch region.state {
     case .deleted: ""
     case .pending:
-      "will be deleted when the region is reachable" + (region.reason.map { "; last attempt: \($0.shown)" } ?? "")
+      "will be deleted when the region is reachable, unless it is protected there"
+        + (region.reason.map { "; last attempt: \($0.shown)" } ?? "")
     case .recreated: "kept: the topic was created in that region after the deletion was requested"
     case .notReplicated: "kept: the topic is not replicated to this region"
+    case .protected: "kept: the namespace is protected in this region"
     case .unsupported: "kept: the region is too old to support this (Meridian 0.1), or is Apache Pulsar"
     }
   }

@@ -40,12 +40,14 @@ package struct RefillPlan: Sendable {
   private let senders: RefillSenders
   /// Whether the target orders all origins by their failover epochs, in which its own history need not come first.
   private let mergesEpochs: Bool
+  private let isTargetProtected: Bool
 
   /// - Parameter state: the target's.
   init(
     _ order: RefillOrder, _ copies: [Copies], target state: RefillState, _ senders: RefillSenders, _ options: Options
   ) {
     self.senders = senders
+    isTargetProtected = state.isProtected == true
     mergesEpochs =
       state.epoch != nil && senders.epochs.count == senders.incarnations.count
       && senders.epochs.values.contains { $0 > 0 }
@@ -86,6 +88,11 @@ package struct RefillPlan: Sendable {
         + "published to it earlier cannot be restored"
     }
     guard needsPreparation else { return nil }
+    if replaces, isTargetProtected {
+      return
+        "--replace would delete the copy in \(target), where the namespace is protected. A superuser must first run "
+        + "`meridian namespaces unprotect` there"
+    }
     for topic in topics {
       guard order.topic != nil, let own = topic.target, !own.isUnused else { continue }
       guard options.replaces else {

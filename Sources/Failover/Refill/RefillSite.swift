@@ -32,6 +32,8 @@ package struct RefillState: Codable, Hashable, Sendable {
   package var activeRegion: String?
   /// Nil from a release that ignores an order's verdicts on transactions.
   package var followsVerdicts: Bool?
+  /// True if the namespace is protected there.
+  package var isProtected: Bool?
   /// The brokers that have not confirmed the stored order, with the reasons.
   package var pending: [String] = []
 

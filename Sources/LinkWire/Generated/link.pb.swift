@@ -960,9 +960,14 @@ public struct LinkTopicDeletionReply: Message {
   public var outcome: LinkTopicDeletionReply.Outcome { get { _outcome ?? .notReplicated } set { _outcome = newValue } }
   public var hasOutcome: Bool { _outcome != nil }
   public mutating func clearOutcome() { _outcome = nil }
+  /// With NOT_REPLICATED: the receiver keeps the topic because its namespace is protected.
+  public var isProtected: Bool { get { _isProtected ?? false } set { _isProtected = newValue } }
+  public var hasIsProtected: Bool { _isProtected != nil }
+  public mutating func clearIsProtected() { _isProtected = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _outcome: LinkTopicDeletionReply.Outcome?
+  private var _isProtected: Bool?
 
   public var missingField: String? {
     if _outcome == nil { return "TopicDeletionReply.outcome" }
@@ -973,6 +978,7 @@ public struct LinkTopicDeletionReply: Message {
     while let tag = try reader.tag() {
       switch tag {
       case 8: if let value: LinkTopicDeletionReply.Outcome = try reader.enumeration(tag, &unknownFields) { _outcome = value }
+      case 16: _isProtected = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -981,6 +987,7 @@ public struct LinkTopicDeletionReply: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bool(16, _isProtected)
     writer.enumeration(8, _outcome)
   }
 
@@ -991,6 +998,62 @@ public struct LinkTopicDeletionReply: Message {
     case deleted = 1
     /// The receiver's topic was created after the deletion, and is kept.
     case recreated = 2
+  }
+}
+
+/// Asks which regions would refuse to delete a topic or its schema. Reply: ProtectionCheckReply.
+public struct LinkProtectionCheck: Message {
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  /// The receiver asks those of its destinations that are not listed here.
+  public var asked: [String] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+
+  public var missingField: String? {
+    if _topic == nil { return "ProtectionCheck.topic" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("ProtectionCheck.topic")
+      case 18: self.asked.append(try reader.string("ProtectionCheck.asked"))
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.asked.reversed() { writer.string(18, value) }
+    writer.string(10, _topic)
+  }
+}
+
+public struct LinkProtectionCheckReply: Message {
+  /// The regions in which the namespace is protected.
+  public var regions: [String] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: self.regions.append(try reader.string("ProtectionCheckReply.regions"))
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.regions.reversed() { writer.string(10, value) }
   }
 }
 

@@ -10,7 +10,7 @@ struct LoadChecks {
     let regions: [Finding] = lag.regions.flatMap { region -> [Finding] in
       guard let load: RegionLoad = lag.loads[region.name] else { return [] }
       return load.bottlenecks.map { Self.finding($0, in: region.name) }
-        + [Self.disks(load, in: region.name)].compactMap { $0 }
+        + [Self.disks(load, in: region.name), Self.protection(load, in: region.name)].compactMap { $0 }
     }
     return lag.namespaces.compactMap(target) + regions
   }
@@ -64,6 +64,19 @@ struct LoadChecks {
       .diskSpace, first.secondsLeft < urgentSeconds && writer != nil ? .warning : .notice, of: .init(region: region),
       "the disk of \(first.bookie) will be full in about \(Humanize.seconds(first.secondsLeft))\(others)\(writer ?? "; the cause is not publishing")",
       remedy: "Add disk space, or shorten retention and backlogs. A bookie with a full disk becomes read-only.")
+  }
+
+  private static func protection(_ load: RegionLoad, in region: String) -> Finding? {
+    guard let protected: [String: Int64] = load.protected, !protected.isEmpty else { return nil }
+    let names: [String] = protected.sorted { $0.key < $1.key }.map {
+      "\($0.key) (\(Humanize.seconds(Double($0.value))))"
+    }
+    return Finding(
+      .diskSpace, .notice, of: .init(region: region),
+      "a bookie is running out of disk space, and protection delays trimming in \(names.joined(separator: ", "))",
+      remedy:
+        "Protected data is never deleted to free space. Add disk space, or run `meridian namespaces protect` with a shorter --keep."
+    )
   }
 
   private static func percent(_ user: RegionLoad.User) -> String { Humanize.fixed(user.share * 100, digits: 0) + "%" }

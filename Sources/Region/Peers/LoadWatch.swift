@@ -1,5 +1,6 @@
 import Admin
 import Broker
+import Catalog
 import EventLoops
 import Ledgers
 import Statistics
@@ -65,7 +66,20 @@ final class LoadWatch: Sendable {
       if isOwn || forecast.isLasting { disks.append(RegionLoad.FillingDisk(bookie: bookie, secondsLeft: seconds)) }
       isCause = isCause || isOwn
     }
-    return RegionLoad(bottlenecks: bottlenecks(in: state.samples), disks: disks, writers: isCause ? state.writers : [:])
+    return RegionLoad(
+      bottlenecks: bottlenecks(in: state.samples), disks: disks, writers: isCause ? state.writers : [:],
+      protected: !disks.isEmpty || broker.bookies.contains(where: Self.lacksSpace) ? protectedNamespaces : [:])
+  }
+
+  /// A full disk has no forecast, because it no longer fills.
+  private static func lacksSpace(_ bookie: BookieInfo) -> Bool {
+    bookie.freeDiskBytes ?? .max < (bookie.totalDiskBytes ?? 0) / 10 || bookie.problem?.hasPrefix("no space") == true
+  }
+
+  private var protectedNamespaces: [String: Int64] {
+    broker.policies.namespaces().reduce(into: [:]) {
+      $0[$1.description] = broker.policies.cachedPolicies(for: $1)?.protection?.keepSeconds
+    }
   }
 
   var samples: [MetricSample] {

@@ -92,7 +92,7 @@ package enum RegionName {
     }
     let namespaces = try await metadata.list(prefix: PolicyKey.namespaces).compactMap {
       // An unreadable record is no evidence of a name, and is reported when the policies are loaded.
-      try? PolicyJSON.decode(NamespacePolicies.self, from: $0.value, what: "namespace")
+      try? PolicyJSON.decodeStored(NamespacePolicies.self, from: $0.value, at: $0.key)
     }
     return Evidence(
       clusters: try await names(PolicyKey.clusters).subtracting(names("/admin/peers/")),

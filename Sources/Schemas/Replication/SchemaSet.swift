@@ -62,8 +62,10 @@ package struct SchemaSet: Sendable {
   /// - Parameters:
   ///   - offer: the other region's whole history.
   ///   - records: those of its records that it has sent.
+  ///   - isProtected: whether to leave out the deletions that would affect the versions stored here.
   func merging(
-    _ offer: [Meaning], _ records: [SchemaRecord], removedThrough: Int64?, strategy: SchemaCompatibilityStrategy
+    _ offer: [Meaning], _ records: [SchemaRecord], removedThrough: Int64?, strategy: SchemaCompatibilityStrategy,
+    isProtected: Bool = false
   ) -> Merge {
     var merge: Merge = Merge()
     let offer: [Meaning] = offer.filter { $0.version > removedThrough ?? -1 }
@@ -71,8 +73,10 @@ package struct SchemaSet: Sendable {
     let known: Set<Meaning> = Set(own.map(\.meaning))
     let meanings: [Int64: [Meaning]] = Dictionary(grouping: known.union(offer), by: \.version)
     var taken: Set<Int64> = Set((numbered + aliases).map(\.version))
+    let lastAcceptedDeletion: Int64 = isProtected ? numbered.first?.version ?? .max : .max
     let missing: [Meaning] = offer.filter {
-      !known.contains($0) && ($0.digest != .deletion || !taken.contains($0.version))
+      !known.contains($0)
+        && ($0.digest != .deletion || !taken.contains($0.version) && $0.version <= lastAcceptedDeletion)
     }
     let needed: Set<Meaning> = Set(missing)
     var new: [SchemaRecord] = records.filter { needed.contains($0.meaning) }

@@ -249,6 +249,7 @@ public final class TopicCursor: @unchecked Sendable {
       try log.requireOpen()
       state.reset(to: position, in: log.chain)
       readPosition = .earliest
+      log.trimmer.reviewDelay()
       try await saveIfDurable()
     }
   }
@@ -258,6 +259,7 @@ public final class TopicCursor: @unchecked Sendable {
     log.eventLoop.assertInEventLoop()
     state.reset(to: position, in: log.chain)
     readPosition = .earliest
+    log.trimmer.reviewDelay()
     saveSoon()
   }
 

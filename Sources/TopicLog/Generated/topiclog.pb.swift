@@ -33,114 +33,145 @@ struct PositionRecord: Message {
 /// A topic's log. Written by its owner only, always by compare-and-set on the version last seen.
 struct TopicRecord: Message {
   /// In the order of the log, which is the order of their ids. The last ones may be unclosed.
-  var ledgers: [TopicRecord.Ledger] = []
+  var ledgers: [TopicRecord.Ledger] { get { fields.value._ledgers } _modify { yield &fields.value._ledgers } }
   /// Raised by each takeover.
-  var epoch: Int64 = 0
+  var epoch: Int64 { get { fields.value._epoch } _modify { yield &fields.value._epoch } }
   /// A random number drawn by each takeover: tells our own write from another's after a lost answer.
-  var owner: UInt64 = 0
+  var owner: UInt64 { get { fields.value._owner } _modify { yield &fields.value._owner } }
   /// Milliseconds since 1970.
-  var createdAtMs: Int64 = 0
+  var createdAtMs: Int64 { get { fields.value._createdAtMs } _modify { yield &fields.value._createdAtMs } }
   /// Set once the topic is terminated: its last entry.
-  var terminatedAt: PositionRecord { get { _terminatedAt?.value ?? PositionRecord() } set { _terminatedAt = Boxed(newValue) } }
-  var hasTerminatedAt: Bool { _terminatedAt != nil }
-  mutating func clearTerminatedAt() { _terminatedAt = nil }
+  var terminatedAt: PositionRecord { get { fields.value._terminatedAt?.value ?? PositionRecord() } set { fields.value._terminatedAt = Boxed(newValue) } }
+  var hasTerminatedAt: Bool { fields.value._terminatedAt != nil }
+  mutating func clearTerminatedAt() { fields.value._terminatedAt = nil }
   /// The last entry of the last ledger that was trimmed.
-  var trimmedThrough: PositionRecord { get { _trimmedThrough?.value ?? PositionRecord() } set { _trimmedThrough = Boxed(newValue) } }
-  var hasTrimmedThrough: Bool { _trimmedThrough != nil }
-  mutating func clearTrimmedThrough() { _trimmedThrough = nil }
-  var properties: [String: String] = [:]
+  var trimmedThrough: PositionRecord { get { fields.value._trimmedThrough?.value ?? PositionRecord() } set { fields.value._trimmedThrough = Boxed(newValue) } }
+  var hasTrimmedThrough: Bool { fields.value._trimmedThrough != nil }
+  mutating func clearTrimmedThrough() { fields.value._trimmedThrough = nil }
+  var properties: [String: String] { get { fields.value._properties } _modify { yield &fields.value._properties } }
   /// Ledgers that left the log but may still exist: whoever owns the log deletes them.
-  var condemnedLedgers: [Int64] = []
+  var condemnedLedgers: [Int64] { get { fields.value._condemnedLedgers } _modify { yield &fields.value._condemnedLedgers } }
   /// The topic is being deleted: whoever finds this finishes the deletion.
-  var deleting: Bool = false
+  var deleting: Bool { get { fields.value._deleting } _modify { yield &fields.value._deleting } }
   /// A release that does not know one of these must not touch the topic. See TopicRecord+Coding.swift.
-  var requiredFeatures: [String] = []
+  var requiredFeatures: [String] { get { fields.value._requiredFeatures } _modify { yield &fields.value._requiredFeatures } }
   /// The places in tiered storage that the ledgers refer to.
-  var stores: [String] = []
+  var stores: [String] { get { fields.value._stores } _modify { yield &fields.value._stores } }
   /// Copies of trimmed ledgers that are still to be handed to OffloadGarbage.
-  var condemnedCopies: [ArchivedLedgerRecord] = []
+  var condemnedCopies: [ArchivedLedgerRecord] { get { fields.value._condemnedCopies } _modify { yield &fields.value._condemnedCopies } }
   /// See SideLedgers.
-  var sideLedgers: [Int64] = []
+  var sideLedgers: [Int64] { get { fields.value._sideLedgers } _modify { yield &fields.value._sideLedgers } }
   /// Ledgers with a lower id may have batches from another region's compacted view.
-  var compactedBatchesBefore: Int64 = 0
+  var compactedBatchesBefore: Int64 { get { fields.value._compactedBatchesBefore } _modify { yield &fields.value._compactedBatchesBefore } }
   /// A replicator's position is in the compacted view.
-  var sendsView: Bool = false
-  var unknownFields = UnknownFields()
+  var sendsView: Bool { get { fields.value._sendsView } _modify { yield &fields.value._sendsView } }
+  /// Only in a protected namespace. See TrimDelay.
+  var trimMarks: [TopicRecord.TrimMark] { get { fields.value._trimMarks } _modify { yield &fields.value._trimMarks } }
+  var truncatedLedger: Int64 { get { fields.value._truncatedLedger ?? 0 } set { fields.value._truncatedLedger = newValue } }
+  var hasTruncatedLedger: Bool { fields.value._truncatedLedger != nil }
+  mutating func clearTruncatedLedger() { fields.value._truncatedLedger = nil }
+  var unknownFields: UnknownFields { get { fields.value.unknownFields } set { fields.value.unknownFields = newValue } }
   init() {}
-  private var _terminatedAt: Boxed<PositionRecord>?
-  private var _trimmedThrough: Boxed<PositionRecord>?
+  private var fields = Boxed(Fields())
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) { try fields.value.decode(from: &reader) }
+  func encode(into writer: inout MessageWriter) { fields.value.encode(into: &writer) }
 
-  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
-    while let tag = try reader.tag() {
-      switch tag {
-      case 10: try reader.message(&self.ledgers)
-      case 16: self.epoch = try reader.int64()
-      case 25: self.owner = try reader.fixed64()
-      case 32: self.createdAtMs = try reader.int64()
-      case 42: try reader.message(&_terminatedAt)
-      case 50: try reader.message(&_trimmedThrough)
-      case 58:
-        var entry = try reader.nested()
-        var key: String = ""
-        var value: String = ""
-        while let tag = try entry.tag() {
-          switch tag {
-          case 10: key = try entry.string("TopicRecord.properties")
-          case 18: value = try entry.string("TopicRecord.properties")
-          default: try entry.skip(tag)
+  private struct Fields: Hashable, Sendable {
+    var unknownFields = UnknownFields()
+    var _ledgers: [TopicRecord.Ledger] = []
+    var _epoch: Int64 = 0
+    var _owner: UInt64 = 0
+    var _createdAtMs: Int64 = 0
+    var _terminatedAt: Boxed<PositionRecord>?
+    var _trimmedThrough: Boxed<PositionRecord>?
+    var _properties: [String: String] = [:]
+    var _condemnedLedgers: [Int64] = []
+    var _deleting: Bool = false
+    var _requiredFeatures: [String] = []
+    var _stores: [String] = []
+    var _condemnedCopies: [ArchivedLedgerRecord] = []
+    var _sideLedgers: [Int64] = []
+    var _compactedBatchesBefore: Int64 = 0
+    var _sendsView: Bool = false
+    var _trimMarks: [TopicRecord.TrimMark] = []
+    var _truncatedLedger: Int64?
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: try reader.message(&_ledgers)
+        case 16: _epoch = try reader.int64()
+        case 25: _owner = try reader.fixed64()
+        case 32: _createdAtMs = try reader.int64()
+        case 42: try reader.message(&_terminatedAt)
+        case 50: try reader.message(&_trimmedThrough)
+        case 58:
+          var entry = try reader.nested()
+          var key: String = ""
+          var value: String = ""
+          while let tag = try entry.tag() {
+            switch tag {
+            case 10: key = try entry.string("TopicRecord.properties")
+            case 18: value = try entry.string("TopicRecord.properties")
+            default: try entry.skip(tag)
+            }
           }
+          _properties[key] = value
+        case 64: _condemnedLedgers.append(try reader.int64())
+        case 66:
+          var list = try reader.nested()
+          while !list.isAtEnd { _condemnedLedgers.append(try list.int64()) }
+        case 72: _deleting = try reader.bool()
+        case 82: _requiredFeatures.append(try reader.string("TopicRecord.required_features"))
+        case 90: _stores.append(try reader.string("TopicRecord.stores"))
+        case 98: try reader.message(&_condemnedCopies)
+        case 104: _sideLedgers.append(try reader.int64())
+        case 106:
+          var list = try reader.nested()
+          while !list.isAtEnd { _sideLedgers.append(try list.int64()) }
+        case 112: _compactedBatchesBefore = try reader.int64()
+        case 120: _sendsView = try reader.bool()
+        case 162: try reader.message(&_trimMarks)
+        case 168: _truncatedLedger = try reader.int64()
+        default: try reader.keep(tag, &unknownFields)
         }
-        self.properties[key] = value
-      case 64: self.condemnedLedgers.append(try reader.int64())
-      case 66:
-        var list = try reader.nested()
-        while !list.isAtEnd { self.condemnedLedgers.append(try list.int64()) }
-      case 72: self.deleting = try reader.bool()
-      case 82: self.requiredFeatures.append(try reader.string("TopicRecord.required_features"))
-      case 90: self.stores.append(try reader.string("TopicRecord.stores"))
-      case 98: try reader.message(&self.condemnedCopies)
-      case 104: self.sideLedgers.append(try reader.int64())
-      case 106:
-        var list = try reader.nested()
-        while !list.isAtEnd { self.sideLedgers.append(try list.int64()) }
-      case 112: self.compactedBatchesBefore = try reader.int64()
-      case 120: self.sendsView = try reader.bool()
-      default: try reader.keep(tag, &unknownFields)
       }
     }
-  }
 
-  /// From the last field to the first: a length is known when it is written.
-  func encode(into writer: inout MessageWriter) {
-    writer.write(unknownFields)
-    if self.sendsView { writer.bool(120, self.sendsView) }
-    if self.compactedBatchesBefore != 0 { writer.int64(112, self.compactedBatchesBefore) }
-    if !self.sideLedgers.isEmpty {
-      let end = writer.count
-      for value in self.sideLedgers.reversed() { writer.int64(value) }
-      writer.delimit(106, end)
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      writer.int64(168, _truncatedLedger)
+      for value in _trimMarks.reversed() { writer.message(162, value) }
+      if _sendsView { writer.bool(120, _sendsView) }
+      if _compactedBatchesBefore != 0 { writer.int64(112, _compactedBatchesBefore) }
+      if !_sideLedgers.isEmpty {
+        let end = writer.count
+        for value in _sideLedgers.reversed() { writer.int64(value) }
+        writer.delimit(106, end)
+      }
+      for value in _condemnedCopies.reversed() { writer.message(98, value) }
+      for value in _stores.reversed() { writer.string(90, value) }
+      for value in _requiredFeatures.reversed() { writer.string(82, value) }
+      if _deleting { writer.bool(72, _deleting) }
+      if !_condemnedLedgers.isEmpty {
+        let end = writer.count
+        for value in _condemnedLedgers.reversed() { writer.int64(value) }
+        writer.delimit(66, end)
+      }
+      for (key, value) in _properties.sorted(by: MessageWriter.isBehind) {
+        let end = writer.count
+        writer.string(18, value)
+        writer.string(10, key)
+        writer.delimit(58, end)
+      }
+      writer.message(50, _trimmedThrough)
+      writer.message(42, _terminatedAt)
+      if _createdAtMs != 0 { writer.int64(32, _createdAtMs) }
+      if _owner != 0 { writer.fixed64(25, _owner) }
+      if _epoch != 0 { writer.int64(16, _epoch) }
+      for value in _ledgers.reversed() { writer.message(10, value) }
     }
-    for value in self.condemnedCopies.reversed() { writer.message(98, value) }
-    for value in self.stores.reversed() { writer.string(90, value) }
-    for value in self.requiredFeatures.reversed() { writer.string(82, value) }
-    if self.deleting { writer.bool(72, self.deleting) }
-    if !self.condemnedLedgers.isEmpty {
-      let end = writer.count
-      for value in self.condemnedLedgers.reversed() { writer.int64(value) }
-      writer.delimit(66, end)
-    }
-    for (key, value) in self.properties.sorted(by: MessageWriter.isBehind) {
-      let end = writer.count
-      writer.string(18, value)
-      writer.string(10, key)
-      writer.delimit(58, end)
-    }
-    writer.message(50, _trimmedThrough)
-    writer.message(42, _terminatedAt)
-    if self.createdAtMs != 0 { writer.int64(32, self.createdAtMs) }
-    if self.owner != 0 { writer.fixed64(25, self.owner) }
-    if self.epoch != 0 { writer.int64(16, self.epoch) }
-    for value in self.ledgers.reversed() { writer.message(10, value) }
   }
 
   struct Ledger: Message {
@@ -183,6 +214,31 @@ struct TopicRecord: Message {
       if self.size != 0 { writer.int64(24, self.size) }
       if self.entries != 0 { writer.int64(16, self.entries) }
       if self.ledgerID != 0 { writer.int64(8, self.ledgerID) }
+    }
+  }
+
+  /// The ledgers up to last_ledger that no earlier mark covers have been trimmable since this time.
+  struct TrimMark: Message {
+    var lastLedger: Int64 = 0
+    var sinceMs: Int64 = 0
+    var unknownFields = UnknownFields()
+    init() {}
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 8: self.lastLedger = try reader.int64()
+        case 16: self.sinceMs = try reader.int64()
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if self.sinceMs != 0 { writer.int64(16, self.sinceMs) }
+      if self.lastLedger != 0 { writer.int64(8, self.lastLedger) }
     }
   }
 

@@ -45,6 +45,7 @@ final class CursorRegistry: @unchecked Sendable {
         try await cursor.create()
         try self.log.requireOpen()
         self.cursors[name] = cursor
+        self.log.trimmer.reviewDelay()
         return cursor
       }
       cursorsBeingMade[name] = task

@@ -6,8 +6,7 @@ final class LogTrimmer: @unchecked Sendable {
   private unowned let log: TopicLog
   /// While positive, the log is not trimmed.
   private var trimHolds: Int = 0
-  /// Retention does not keep the ledgers up to this one.
-  private var truncatedLedger: Int64 = -1
+  private var isDelayUnsaved: Bool = false
   private lazy var trimRounds: SerialRounds = SerialRounds(on: log.eventLoop) { [weak log] in
     try await log?.trimmer.trimNow()
   }
@@ -22,7 +21,14 @@ final class LogTrimmer: @unchecked Sendable {
 
   /// Exempts from retention the closed ledgers that every durable cursor has passed by now.
   func truncate() {
-    if let last: Int64 = passedLedgers(floor: nil).last { truncatedLedger = max(truncatedLedger, last) }
+    let passed: [Int64] = log.chain.trimmable(
+      acknowledged: acknowledged, floor: nil, retention: .nothing, nowMs: WallClock.nowMs())
+    if let last: Int64 = passed.last { log.record.trimDelay.truncate(through: last) }
+  }
+
+  /// A cursor or a policy may need protected ledgers again.
+  func reviewDelay() {
+    if log.record.trimDelay.hasMarks { trimSoon() }
   }
 
   /// Finishes the deletions that a former owner began.
@@ -39,7 +45,9 @@ final class LogTrimmer: @unchecked Sendable {
 
   /// Trims in the background if there is something to trim.
   func trimSoon() {
-    guard log.endReason == nil, !log.isClosing, !trimmable().isEmpty else { return }
+    guard log.endReason == nil, !log.isClosing else { return }
+    updateDelay()
+    guard isDelayUnsaved || !trimmable().isEmpty else { return }
     log.spawn {
       do {
         try await self.trimRounds.request()
@@ -53,18 +61,41 @@ final class LogTrimmer: @unchecked Sendable {
   private func trimmable() -> [Int64] {
     guard trimHolds == 0 else { return [] }
     let floor: Position = min(log.trimFloor ?? .latest, log.visibility?.firstUndecided ?? .latest)
-    let due: [Int64] = passedLedgers(floor: floor, retention: log.configuration.retention)
-    guard truncatedLedger >= 0 else { return due }
-    let truncated: [Int64] = passedLedgers(floor: floor).filter { $0 <= truncatedLedger }
-    return truncated.count > due.count ? truncated : due
+    let ids: [Int64] = released(floor: floor)
+    guard let keepMs: Int64 = log.configuration.protectionMs else { return ids }
+    let last: Int64 = log.record.trimDelay.lastExpired(keepMs: keepMs, nowMs: WallClock.nowMs())
+    return ids.filter { $0 <= last }
   }
 
-  private func passedLedgers(floor: Position?, retention: RetentionRules = RetentionRules(timeMs: 0, size: 0))
-    -> [Int64]
-  {
-    var acknowledged = Position.latest
-    for cursor in log.cursors.values where cursor.isDurable { acknowledged = min(acknowledged, cursor.safeMarkDelete) }
-    return log.chain.trimmable(acknowledged: acknowledged, floor: floor, retention: retention, nowMs: WallClock.nowMs())
+  private func released(floor: Position?) -> [Int64] {
+    log.record.trimDelay.released(
+      in: log.chain, acknowledged: acknowledged, floor: floor, retention: log.configuration.retention,
+      nowMs: WallClock.nowMs())
+  }
+
+  private var acknowledged: Position {
+    var position: Position = .latest
+    for cursor in log.cursors.values where cursor.isDurable { position = min(position, cursor.safeMarkDelete) }
+    return position
+  }
+
+  /// Holds and floors are temporary, so they do not restart a delay.
+  private func updateDelay() {
+    if log.configuration.protectionMs != nil {
+      let ids: [Int64] = released(floor: nil)
+      if log.record.trimDelay.observe(released: ids, nowMs: WallClock.nowMs()) { isDelayUnsaved = true }
+    } else if log.record.trimDelay.hasMarks {
+      log.record.trimDelay.dropMarks()
+      isDelayUnsaved = true
+    }
+  }
+
+  private func saveRecord() async throws {
+    let wasUnsaved: Bool = exchange(&isDelayUnsaved, with: false)
+    do { try await log.record.save() } catch {
+      if wasUnsaved { isDelayUnsaved = true }
+      throw error
+    }
   }
 
   /// Checks, independently of ``trimmable()``, that no durable cursor would need an entry up to `last` after a crash.
@@ -79,6 +110,7 @@ final class LogTrimmer: @unchecked Sendable {
   /// One round of trimming.
   private func trimNow() async throws {
     guard log.endReason == nil, !log.isClosing else { return }
+    updateDelay()
     let ids = trimmable()
     if let last = ids.last.flatMap({ log.chain.segment($0)?.lastPosition }) {
       guard isUnneeded(through: last) else { return }
@@ -87,8 +119,11 @@ final class LogTrimmer: @unchecked Sendable {
       log.chain.trim(ids)
       log.reader.forget(ids)
       log.record.views.trimmed(firstLedger: log.chain.segments.first?.ledgerID)
+      updateDelay()
       // The record lets go of them before they vanish.
-      try await log.record.save()
+      try await saveRecord()
+    } else if isDelayUnsaved {
+      try await saveRecord()
     }
     await deleteCondemned()
     try await log.record.releaseCondemnedCopies()

@@ -44,6 +44,7 @@ public struct StoredLog: Sendable {
   /// The cursors by name.
   public let cursors: NameMap<Cursor>
   private let chain: LedgerChain
+  fileprivate var trimDelay: TrimDelay = TrimDelay()
 
   init(chain: LedgerChain, cursors: NameMap<Cursor>, needsOpening: Bool, hasTransactions: Bool = false) {
     self.chain = chain
@@ -98,13 +99,15 @@ public struct StoredLog: Sendable {
   }
 
   /// Whether there are ledgers that every cursor has passed, but for one that moves when the log is opened, and that
-  /// retention gives up.
+  /// retention gives up. A protected log must also be opened to start or cancel their delay.
   public func isTrimmable(_ configuration: TopicLogConfiguration, ignoring ignored: String, nowMs: Int64) -> Bool {
     var acknowledged = Position.latest
     for (name, cursor) in cursors where name != ignored { acknowledged = min(acknowledged, cursor.markDelete) }
-    return !chain.trimmable(
-      acknowledged: acknowledged, floor: nil, retention: configuration.retention, nowMs: nowMs
-    ).isEmpty
+    let ids: [Int64] = trimDelay.released(
+      in: chain, acknowledged: acknowledged, retention: configuration.retention, nowMs: nowMs)
+    guard let keepMs: Int64 = configuration.protectionMs else { return !ids.isEmpty || trimDelay.hasMarks }
+    var delay: TrimDelay = trimDelay
+    return delay.observe(released: ids, nowMs: nowMs) || delay.lastExpired(keepMs: keepMs, nowMs: nowMs) >= 0
   }
 }
 
@@ -137,6 +140,7 @@ extension StoredLog {
     }
     for (name, state) in states { cursors[name] = Cursor(state, in: chain) }
     self.init(chain: chain, cursors: cursors, needsOpening: needsOpening, hasTransactions: record.hasTransactions)
+    trimDelay = TrimDelay(record)
   }
 }
 
@@ -150,7 +154,10 @@ extension TopicLog {
     for segment in chain.segments where segment.closedAtMs == 0 { chain.markClosed(segment.ledgerID, atMs: nowMs) }
     var cursors: NameMap<StoredLog.Cursor> = [:]
     for (name, cursor) in self.cursors where cursor.isDurable { cursors[name] = cursor.stored }
-    return StoredLog(chain: chain, cursors: cursors, needsOpening: false, hasTransactions: record.hasTransactions)
+    var log: StoredLog = StoredLog(
+      chain: chain, cursors: cursors, needsOpening: false, hasTransactions: record.hasTransactions)
+    if record.trimDelay.hasMarks { log.trimDelay = record.trimDelay }
+    return log
   }
 
   /// Reads one entry of a log that nobody has open; nil if it does not exist.

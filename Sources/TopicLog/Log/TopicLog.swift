@@ -135,6 +135,9 @@ public final class TopicLog: @unchecked Sendable {
     }
   }
 
+  /// Call it on the loop when the retention or the protection may have changed.
+  package func reviewTrimDelay() { trimmer.reviewDelay() }
+
   /// From the first ledger on there may be something to roll over or to trim.
   func startMaintenance() {
     guard maintenance == nil, endReason == nil, !isClosing else { return }

@@ -23,6 +23,7 @@ final class TopicRecordStore: @unchecked Sendable {
   @Rare var terminatedAt: Position?
   var sideLedgers: [Int64] = []
   var views: ViewReplication = ViewReplication()
+  var trimDelay: TrimDelay = TrimDelay()
   private lazy var rounds: SerialRounds = SerialRounds(on: log.eventLoop) { [weak log] in
     try await log?.record.putRecord()
   }
@@ -173,6 +174,7 @@ final class TopicRecordStore: @unchecked Sendable {
       condemnedCopies = record.condemnedCopies
       sideLedgers = record.sideLedgers
       views = ViewReplication(record)
+      trimDelay = TrimDelay(record)
       (needsLease, savedNeedsLease) = (record.needsLease, record.needsLease)
       hasTransactions = record.hasTransactions
       if record.hasTerminatedAt {
@@ -228,6 +230,7 @@ final class TopicRecordStore: @unchecked Sendable {
     record.condemnedCopies = condemnedCopies
     record.sideLedgers = sideLedgers
     views.write(to: &record)
+    trimDelay.write(to: &record)
     record.deleting = isDeleting
     record.needsLease = needsLease
     record.hasTransactions = hasTransactions

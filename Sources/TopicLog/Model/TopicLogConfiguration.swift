@@ -22,6 +22,8 @@ public struct TopicLogConfiguration: Equatable, Sendable {
   ///
   /// An entry is trimmed once it is beyond either limit. With both zero it is trimmed as soon as it is acknowledged.
   public var retentionSize: Int64? = 0
+  /// How long a ledger stays after it became trimmable; nil unless the namespace is protected.
+  package var protectionMs: Int64?
 
   /// A changed mark-delete position is saved at most this late (the inverse of `managedLedgerDefaultMarkDeleteRateLimit`
   /// = 1 per second). After a crash at most this much is delivered again.

@@ -91,6 +91,10 @@ struct TopicCompactor: Sendable {
     guard await topic.perform({ $0.compactor.hasCursor }) else {
       throw BrokerError.subscriptionNotFound(CompactionCursor.name, topic.name)
     }
+    guard await topic.perform({ $0.policies.protectionMs == nil }) else {
+      throw BrokerError.protected(
+        topic.name.namespace, in: [topic.localCluster], "delete the compacted view of \(topic.name)")
+    }
     try await withCompaction { try await $0.discard() }
   }
 

@@ -217,6 +217,7 @@ public final class Topic: @unchecked Sendable {
     enforcePolicies()
     applyQuorum()
     TopicLoader.apply(new, to: &log.configuration)
+    log.reviewTrimDelay()
     log.offloadSoon()
     for replicator in replicators.all { replicator.policyChanged() }
     inbound.closeUnaccepted()

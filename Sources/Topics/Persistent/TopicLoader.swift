@@ -128,6 +128,7 @@ package struct TopicLoader: Sendable {
     configuration.retentionTime =
       policies.retentionTimeMinutes < 0 ? nil : .seconds(Int64(min(policies.retentionTimeMinutes, Int(Int32.max))) * 60)
     configuration.retentionSize = policies.retentionSizeMB < 0 ? nil : min(policies.retentionSizeMB, .max >> 20) << 20
+    configuration.protectionMs = policies.protectionMs
     configuration.offload = policies.offload
     let persistence = policies.persistence
     for options in [\TopicLogConfiguration.ledgerOptions, \.cursorLedgerOptions] {

@@ -37,6 +37,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public var retentionTimeMinutes = 0
   /// Mebibytes of acknowledged messages to keep; -1 for no limit.
   public var retentionSizeMB: Int64 = 0
+  /// How long data stays after it became trimmable; nil unless the namespace is protected.
+  package let protectionMs: Int64?
   /// The largest message in bytes.
   public var maxMessageSize = 5 * 1024 * 1024
   /// What the topic itself allows of a message with its metadata; nil: no less than the broker.
@@ -95,6 +97,7 @@ public struct EffectivePolicies: Hashable, Sendable {
     hasRefill = applied[PolicyTable.shared.refill] != nil
     allowsReplicatedSubscriptions = configuration.enableReplicatedSubscriptions
     compactionThreshold = applied.compactionThreshold
+    protectionMs = namespace.protection?.keepMs
     replicationQuorum = namespace.replicationQuorum
     isDeduplicationEnabled = applied.deduplicationEnabled
     let (defaults, delay) = (configuration.defaults, applied.delayedDeliveryPolicies)

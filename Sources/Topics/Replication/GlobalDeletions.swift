@@ -25,6 +25,8 @@ package struct GlobalDeletion: Codable, Hashable, Sendable {
     case notReplicated
     /// The region runs Apache Pulsar or Meridian 0.1.
     case unsupported
+    /// The namespace is protected in that region, which keeps the topic.
+    case protected
   }
 
   /// Another region that must learn of the deletion.
@@ -33,11 +35,23 @@ package struct GlobalDeletion: Codable, Hashable, Sendable {
     /// Whether the namespace listed the region, as opposed to a policy of the topic.
     package let isListedByNamespace: Bool
     /// Nil while the region has not answered.
-    package fileprivate(set) var outcome: Outcome?
+    package fileprivate(set) var outcome: Outcome? {
+      get { isProtected == true ? .protected : storedOutcome }
+      set { (storedOutcome, isProtected) = newValue == .protected ? (.notReplicated, true) : (newValue, nil) }
+    }
+    /// Never `protected`, which earlier releases cannot read.
+    private var storedOutcome: Outcome?
+    private var isProtected: Bool?
     fileprivate var answeredAtMs: Int64?
 
+    private enum CodingKeys: String, CodingKey {
+      case region, isListedByNamespace, isProtected, answeredAtMs
+      case storedOutcome = "outcome"
+    }
+
     package init(_ region: String, isListedByNamespace: Bool, outcome: Outcome? = nil) {
-      (self.region, self.isListedByNamespace, self.outcome) = (region, isListedByNamespace, outcome)
+      (self.region, self.isListedByNamespace) = (region, isListedByNamespace)
+      self.outcome = outcome
     }
   }
 

@@ -12,7 +12,7 @@ package struct IdleRules: Equatable, Sendable {
   private let compactionThreshold: Int64?
   private let quorum: ReplicationQuorum?
   private let restore: RestoreOrder?
-  private let limits: [Int64]
+  private var limits: [Int64]
   private let quotas: [String: BacklogQuota]
   /// The failover epoch and its start.
   private var epoch: [Int64]
@@ -34,6 +34,8 @@ package struct IdleRules: Equatable, Sendable {
       policies.allowsParking(regions: 1) ? 1 : 0,
       policies.settledMark(hasReplicatedSubscriptions: false) & EffectivePolicies.settledFlags,
     ]
+    // Only if it is set, so that the stored pages of other namespaces stay valid.
+    if let keepMs: Int64 = policies.protectionMs { limits.append(keepMs) }
     quotas = policies.backlogQuotas
     let home: NamespaceHome? = policies.common.home
     epoch = [policies.failoverEpoch, home?.sinceMs ?? 0]

@@ -153,7 +153,7 @@ extension EffectivePolicies {
 
   /// Whether a topic that has neither clients nor subscriptions since then is deleted.
   package func givesUp(idleSinceMs: Int64, nowMs: Int64) -> Bool {
-    deletesInactive && retentionTimeMinutes == 0 && nowMs - idleSinceMs >= inactiveMs
+    deletesInactive && retentionTimeMinutes == 0 && protectionMs == nil && nowMs - idleSinceMs >= inactiveMs
   }
 
   /// How long a topic must be without clients to be inactive.

@@ -73,7 +73,7 @@ final class RegionLife: @unchecked Sendable {
 
   /// A record as the metadata store has it.
   func read<Value: Decodable>(_ type: Value.Type, _ key: String) -> Value? {
-    metadata.records[key].flatMap { try? PolicyJSON.decode(type, from: $0.value, what: "record") }
+    metadata.records[key].flatMap { try? PolicyJSON.decodeStored(type, from: $0.value, at: key) }
   }
 
   func home(of kind: MeshShape.Kind) -> NamespaceHome {

@@ -1,0 +1,34 @@
+import TestSupport
+import Testing
+
+@testable import TopicLog
+
+@Suite(.oneCore) struct TrimDelayTests {
+  @Test(arguments: 0..<20)
+  func agreesWithATimeForEachLedger(seed: Int) throws {
+    var random = SeededGenerator(seed: UInt64(seed))
+    var (delay, first) = (TrimDelay(), Int64(0))
+    var sinceMs: [Int64: Int64] = [:]
+    for nowMs: Int64 in 0..<300 {
+      let released = Array(first..<first + Int64.random(in: 0...8, using: &random))
+      _ = delay.observe(released: released, nowMs: nowMs)
+      let changesAgain = delay.observe(released: released, nowMs: nowMs + 1)
+      #expect(!changesAgain)
+      sinceMs = Dictionary(uniqueKeysWithValues: released.map { ($0, sinceMs[$0] ?? nowMs) })
+      var record = TopicRecord()
+      delay.write(to: &record)
+      delay = TrimDelay(try TopicRecord(serializedBytes: record.encoded()))
+      let last = sinceMs.filter { nowMs - $0.value >= 4 }.keys.max() ?? -1
+      #expect(delay.lastExpired(keepMs: 4, nowMs: nowMs) == last)
+      first = max(first, last + 1)
+    }
+    #expect(first > 0)
+  }
+
+  @Test func storesNothingWithoutProtection() throws {
+    var (delay, record) = (TrimDelay(), TopicRecord())
+    delay.truncate(through: 7)
+    delay.write(to: &record)
+    #expect(try record.encoded().isEmpty)
+  }
+}
