@@ -298,7 +298,10 @@ let targets: [Target] = [
   tests(
     "TopicLog", ["Ledgers", "Bookie", "Compaction", "MetadataStore", "Protobuf", "ObjectStore", "Offload"] + ground),
   tests("ObjectStore", ["HTTP", "Transport"] + ground),
-  tests("Backup", ["Catalog", "JSONCoding", "LogModel", "ObjectStore", "PulsarWire", "Statistics"] + ground),
+  tests(
+    "Backup",
+    ["Catalog", "JSONCoding", "LogModel", "MeshOperations", "ObjectStore", "PulsarWire", "Statistics", "Verification"]
+      + ground),
   tests("Offload", ["Checksums", "Ledgers", "ObjectStore", "TopicLog"] + ground),
   tests(
     "Broker",

@@ -3,7 +3,7 @@ import Bytes
 /// The parsers that meet the outside. Each has a folder of inputs in `Corpus`.
 public enum FuzzTarget: String, CaseIterable, Sendable {
   case frames, protobuf, http, json, jwt, properties, topology, bookie, journal, entrylog, index, compressed
-  case xml, credentials, avro, descriptors, pattern, link, offload, view, election, transaction
+  case xml, credentials, avro, descriptors, pattern, link, offload, view, election, transaction, pack, manifest
 
   /// Throws if the main parser of the target refuses the bytes. A trap is a finding.
   public func feed(_ bytes: [UInt8]) throws {
@@ -30,6 +30,8 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
     case .view: try ViewFuzzing.view(bytes)
     case .election: try ElectionFuzzing.messages(bytes)
     case .transaction: try TransactionFuzzing.messages(bytes)
+    case .pack: try BackupFuzzing.pack(bytes)
+    case .manifest: try BackupFuzzing.manifest(bytes)
     }
   }
 }

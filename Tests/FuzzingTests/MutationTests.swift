@@ -7,7 +7,8 @@ import Testing
 @Suite(.oneCore)
 struct MutationTests {
   @Test(arguments: [
-    FuzzTarget.xml, .avro, .descriptors, .pattern, .link, .offload, .view, .credentials, .election, .transaction,
+    FuzzTarget.xml, .avro, .descriptors, .pattern, .link, .offload, .view, .credentials, .election, .transaction, .pack,
+    .manifest,
   ])
   func propertiesHoldForMutatedSeeds(_ target: FuzzTarget) throws {
     let folder = URL(filePath: #filePath + "/../../Fuzzing/Corpus/\(target)").standardized

@@ -1,4 +1,5 @@
 import Bytes
+import Glibc
 import TestSupport
 import Testing
 
@@ -42,6 +43,17 @@ import Testing
       } while next != nil
       #expect(listed == keys.filter { $0.hasPrefix(prefix) })
     }
+  }
+
+  @Test func listsAHugeDirectoryInFewPages() async throws {
+    let directory: TemporaryDirectory = try TemporaryDirectory()
+    defer { directory.remove() }
+    let keys: [String] = (0..<2400).map(String.init).sorted()
+    for key in keys { try Files.withFile(directory.file(key), O_WRONLY | O_CREAT) { _ in } }
+    let store: DirectoryStore = try DirectoryStore(path: directory.path)
+    let first: ObjectPage<StoredObject> = try await store.list(prefix: "", page: nil)
+    let second: ObjectPage<StoredObject> = try await store.list(prefix: "", page: first.next)
+    #expect((first.items + second.items).map(\.key) == Array(keys[..<2200]))
   }
 
   @Test(arguments: ["", "/a", "a//b", "../a", "a/.b", "a/", "a\0"]) func rejectsInvalidKeys(key: String) async throws {

@@ -4,7 +4,7 @@ import EventLoops
 import MeshOperations
 
 /// How a command that spans regions finds them.
-struct MeshOptions: ParsableArguments {
+package struct MeshOptions: ParsableArguments {
   @Option(
     name: .customLong("admin-url"),
     help: ArgumentHelp(
@@ -21,8 +21,10 @@ struct MeshOptions: ParsableArguments {
 
   @OptionGroup var localMesh: MeshDataOption
 
+  package init() {}
+
   /// Whether regions were named with `--admin-url` or `--context`.
-  var isExplicit: Bool { !adminURLs.isEmpty || !contexts.isEmpty }
+  package var isExplicit: Bool { !adminURLs.isEmpty || !contexts.isEmpty }
 
   /// The directory of the local mesh.
   var data: String { localMesh.data ?? RegionResolver.defaultData }
@@ -38,7 +40,7 @@ struct MeshOptions: ParsableArguments {
   }
 
   /// The same regions, and the way to their peers.
-  func regionSet(orLocalhost: Bool = true) throws -> RegionSet {
+  package func regionSet(orLocalhost: Bool = true) throws -> RegionSet {
     let (selected, data): ([RegionEndpoint], String?) = (try regions(orLocalhost: orLocalhost), localMesh.data)
     return RegionSet(
       selected, group: MultiThreadedEventLoopGroup.singleton,

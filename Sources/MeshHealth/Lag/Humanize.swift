@@ -22,7 +22,7 @@ public enum Humanize {
   }
 
   /// `1 message`, `802 messages`.
-  static func counted(_ number: some BinaryInteger, _ noun: String) -> String {
+  package static func counted(_ number: some BinaryInteger, _ noun: String) -> String {
     "\(number) \(noun)\(number == 1 ? "" : "s")"
   }
 

@@ -8,5 +8,8 @@ struct BackupCommand: AsyncParsableCommand {
       The brokers write the backup. To list, verify, restore or expire it, a command needs only the store and the key.
 
       Example: meridian backup enable acme/orders --to s3://vault/orders --key-file /etc/meridian/backup.key
-      """, subcommands: [])
+      """,
+    subcommands: [
+      BackupCreateKeyCommand.self, BackupListCommand.self, BackupVerifyCommand.self, BackupExpireCommand.self,
+    ])
 }

@@ -1,4 +1,5 @@
 import JSONCoding
+import Statistics
 
 /// The times that a series can restore.
 package struct SeriesCoverage: Codable, Hashable, Sendable {
@@ -39,9 +40,14 @@ package struct SeriesCoverage: Codable, Hashable, Sendable {
   }
 }
 
-package struct BackupWindow: Codable, Hashable, Sendable {
+package struct BackupWindow: Codable, Hashable, Sendable, CustomStringConvertible {
   package var fromMs: Int64
   package var throughMs: Int64
+
+  package var description: String { "\(Self.time(fromMs)) to \(Self.time(throughMs))" }
+
+  /// With milliseconds, so that a window's printed ends lie within it.
+  package static func time(_ ms: Int64) -> String { ISO8601.string(ms: ms) ?? "the start" }
 
   package func contains(_ timeMs: Int64) -> Bool { fromMs <= timeMs && timeMs <= throughMs }
 }

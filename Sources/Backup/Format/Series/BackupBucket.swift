@@ -40,6 +40,20 @@ package struct BackupBucket: Sendable {
     return ids.sorted()
   }
 
+  /// Visits each series, and returns the errors of those that cannot be read, so that they do not hide the others.
+  package func forEachSeries(startingWith start: String?, _ visit: (SeriesReader) async throws -> Void) async throws
+    -> [String]
+  {
+    var failures: [String] = []
+    for id in try await seriesIDs(startingWith: start) {
+      do { try await visit(SeriesReader(series(id))) } catch {
+        guard error is BackupError else { throw error }
+        failures.append("\(error)")
+      }
+    }
+    return failures
+  }
+
   /// Visits the objects whose names start with `path`, each with the rest of its name.
   func list(_ path: String, visit: (String, StoredObject) async throws -> Void) async throws {
     let start: String = prefix + path

@@ -1,0 +1,39 @@
+/// What `backup list` shows of a series.
+package struct SeriesSummary: Encodable, Sendable {
+  package struct Deletion: Encodable, Hashable, Sendable {
+    /// A topic or the namespace.
+    package let name: String
+    package let atMs: Int64
+  }
+
+  package let series: String
+  package let namespace: String
+  package let region: String
+  package let windows: [BackupWindow]
+  package let holes: [SavedHole]
+  package let bases: Int
+  /// Of the packs.
+  package private(set) var bytes: Int64 = 0
+  package private(set) var deletions: [Deletion] = []
+  /// Why not all manifests could be read.
+  package private(set) var damage: String?
+
+  package init(_ reader: SeriesReader, progress: (_ done: Int, _ total: Int) -> Void = { _, _ in }) async throws {
+    (series, namespace, region) = (reader.store.id, "\(reader.head.series.namespace)", reader.head.series.region)
+    (windows, holes, bases) = (reader.coverage.windows, reader.coverage.holes, reader.coverage.bases.count)
+    var seen: Set<SavedTopicID?> = []
+    do {
+      try await reader.forEachManifest(from: reader.firstNumber) { manifest in
+        bytes += manifest.packs.reduce(0) { $0 + $1.size }
+        for deletion in manifest.deletions where seen.insert(deletion.topic).inserted {
+          deletions.append(Deletion(name: deletion.topic?.name.description ?? namespace, atMs: deletion.atMs))
+        }
+        progress(Int(manifest.number - reader.firstNumber + 1), Int(reader.head.number - reader.firstNumber + 1))
+        return true
+      }
+    } catch {
+      guard error is BackupError else { throw error }
+      damage = "\(error)"
+    }
+  }
+}
