@@ -22,6 +22,25 @@ package enum CursorKey: String, CaseIterable, Sendable {
   /// The last atomic intent of this region that was applied to the cursor.
   case lastIntentLedger = "meridian.intents.last.ledger"
   case lastIntentEntry = "meridian.intents.last.entry"
+  /// When and where the subscription was created, if the topic had a backup then.
+  case subscribedAtMs = "meridian.subscribed.atMs"
+  case subscribedAfterLedger = "meridian.subscribed.ledger"
+  case subscribedAfterEntry = "meridian.subscribed.entry"
+
+  // MARK: The backup's cursor
+
+  case backupID = "meridian.backup.id"
+  case backupSeries = "meridian.backup.series"
+  case backupBase = "meridian.backup.base"
+  case backupState = "meridian.backup.state"
+  case backupSchemas = "meridian.backup.schemas"
+  case backupInterruption = "meridian.backup.interruption"
+  case backupOmission = "meridian.backup.omission"
+  case copyBase = "meridian.backup.copy.base"
+  case copyAfterLedger = "meridian.backup.copy.afterLedger"
+  case copyAfterEntry = "meridian.backup.copy.afterEntry"
+  case copyThroughLedger = "meridian.backup.copy.throughLedger"
+  case copyThroughEntry = "meridian.backup.copy.throughEntry"
 
   // MARK: The compaction cursor
 

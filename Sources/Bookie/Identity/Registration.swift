@@ -40,6 +40,7 @@ final class Registration: Sendable {
       // In hundredths of the disk: not every entry is worth telling everybody.
       let step = max(1, disk.total / 100)
       text += ",\"freeDiskBytes\":\(disk.free / step * step),\"totalDiskBytes\":\(disk.total / step * step)"
+      if configuration.diskUsageThreshold != 0.95 { text += ",\"diskUsageLimit\":\(configuration.diskUsageThreshold)" }
     }
     return text + (problem.map { ",\"problem\":\"\(Self.escaped($0))\",\"readOnly\":true}" } ?? "}")
   }

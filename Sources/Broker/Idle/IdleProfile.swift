@@ -1,5 +1,6 @@
 import Failover
 import Catalog
+import Topics
 
 /// The facts that many unloaded topics have in common. Each profile is stored once, with the number of its topics, so that
 /// reports cost one step per profile.
@@ -32,6 +33,8 @@ struct IdleProfile: Hashable, Sendable {
   /// Whether retention or a durable subscription keeps messages.
   var keepsMessages: Bool = true
   var keys: FailoverFacts.Keys?
+  /// Nil if the topic has no backup cursor.
+  var backup: BackupStanding?
   /// The regions that the topic is replicated to; nil until it has been examined.
   var destinations: Set<String>?
   /// The replication quorum that is in force.

@@ -13,6 +13,7 @@ extension IdleTopics.Record {
       summary: topic.log.needsOpening ? nil : IdleSummary(topic), unservedCursors: inventory.unservedCursors,
       inboundGaps: inventory.inboundGaps)
     profile.keys = topic.keys
+    if topic.log.hasBackupMark { profile.backup = BackupStanding(topic.log) }
   }
 }
 

@@ -162,6 +162,10 @@ final class IdleTopics: Sendable {
     state.withLockedValue { $0.namespaces.mapValues(\.profiles) }
   }
 
+  func profiles(in namespace: NamespaceName) -> [(profile: IdleProfile, topics: Int)] {
+    state.withLockedValue { $0.namespaces[namespace]?.profiles ?? [] }
+  }
+
   var unservedCursors: [TopicName: [String]] { state.withLockedValue { $0.unservedCursors } }
 
   var inboundGaps: [InboundGaps] { Array(state.withLockedValue { $0.inboundGaps }.values.joined()) }

@@ -237,6 +237,7 @@ package final class GlobalDeleter: Sendable {
     }
     let parts = try await parts(of: name)
     guard deletion.covers(createdAtMs: try await creationTime(of: parts)) else { return .recreated }
+    if parts == [name] { try await deleter.awaitBackup(of: name) }
     try check()
     // Grants and the schema go first, because clients can create the topic again at once. Policies go last, because
     // they may be what keeps its messages out of other regions.

@@ -34,6 +34,11 @@ public final class TopicDeleter: Sendable {
   package let localDeletions: LocalDeletions
   private let standbyGuard: StandbyDeletionGuard
   private let deletions: Deletions<Deletion> = Deletions()
+  private let attachment: NIOLockedValueBox<Attachment> = NIOLockedValueBox(Attachment())
+
+  private struct Attachment {
+    weak var witness: (any DeletionWitness)?
+  }
 
   init(
     context: BrokerContext, directory: TopicDirectory, idleTopics: IdleTopics, resolver: PolicyResolver,
@@ -235,6 +240,7 @@ public final class TopicDeleter: Sendable {
       try check()
       try await removeTopic(name)
     }
+    try await witness(in: namespace)?.willDelete(namespace)
     for root in SchemaStore.roots + [
       SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root, AbortStore.root, LocalDeletions.root,
     ] {
@@ -261,6 +267,7 @@ public final class TopicDeleter: Sendable {
   /// Removes a topic whose end is decided, in whatever state it is: what it stored is not looked at.
   func removeTopic(_ name: TopicName) async throws {
     if try await peers.passOn(.remove, for: name) { return }
+    if name.isPersistent { try await witness(in: name.namespace)?.willDelete(name) }
     let failure = NIOLockedValueBox<(any Error)?>(nil)
     await directory.withdraw(name) { [self] loaded in
       defer { if failure.withLockedValue({ $0 == nil }) { idleTopics.forget(name) } }
@@ -290,6 +297,18 @@ public final class TopicDeleter: Sendable {
       indexer.discover(name)
       throw error
     }
+  }
+
+  package func attach(_ witness: any DeletionWitness) { attachment.withLockedValue { $0.witness = witness } }
+
+  private func witness(in namespace: NamespaceName) -> (any DeletionWitness)? {
+    context.policies.backupPolicy(of: namespace) == nil ? nil : attachment.withLockedValue { $0.witness }
+  }
+
+  /// For a deletion that removes the schemas before the topic.
+  func awaitBackup(of name: TopicName) async throws {
+    guard let witness = witness(in: name.namespace), try await !peers.passOn(.awaitBackup, for: name) else { return }
+    try await witness.willDelete(name)
   }
 
   /// Keeps clients out of a topic that nobody uses. Throws if somebody does.

@@ -14,7 +14,7 @@ package enum BrokerRequest: Codable, Sendable {
   /// What only a topic's owner can do.
   package enum Order: Codable, Sendable {
     case exists, open, unload, terminate, trim, truncate, internalStats, reserve, release, remove
-    case reserveIgnoringReplication, removeCopy, sendingRegions
+    case reserveIgnoringReplication, removeCopy, sendingRegions, awaitBackup
     case relayedReports(region: String, reports: RelayedReports)
     case owedEntries(destination: OwedEntries.Origin)
     case use(region: String, isRelease: Bool)
@@ -57,6 +57,8 @@ package enum BrokerRequest: Codable, Sendable {
   case stats
   /// Of its topics in the namespaces that have a replication backlog limit.
   case replicationBacklogs
+  /// The bytes of its topics that the backup has not saved.
+  case backupBacklog(namespace: NamespaceName)
   /// For the leader.
   case finish(deletion: Deletion)
   /// For the leader.

@@ -28,6 +28,7 @@ package struct PeerResponder: Sendable {
       _ = try await broker.policies.read(.namespace(namespace), NamespacePolicies.self)
       return broker.directory.names(in: namespace)
     case .stats: return await broker.statistics.allTopicStats()
+    case .backupBacklog(let namespace): return await BackupTopics(broker).backlogBytes(in: namespace)
     case .replicationBacklogs: return await broker.replication.ownBacklogShares()
     case .failover(let namespace, let order): return try await order.carryOut(in: namespace, by: broker)
     case .clients(let namespace, let ageMs):
@@ -80,6 +81,7 @@ package struct PeerResponder: Sendable {
     case .readPosition(let position): return try await broker.idResolver.readPosition(at: position, of: name)
     case .sendingRegions: return try await broker.globalDeleter.sendingRegions(of: name)
     case .removeLeaseMark: try await LeaseMarks(broker: broker).remove(from: name)
+    case .awaitBackup: try await broker.deleter.awaitBackup(of: name)
     case .removeCopy: try await broker.globalDeleter.removeCopy(of: name)
     case .reserve: try await broker.deleter.reserveForPeer(name, ignoringReplication: false)
     case .reserveIgnoringReplication: try await broker.deleter.reserveForPeer(name, ignoringReplication: true)

@@ -16,6 +16,8 @@ public struct BookieInfo: Hashable, Sendable, Codable {
   public var freeDiskBytes: Int64?
   /// Bytes of its ledger disks, if it told.
   public var totalDiskBytes: Int64?
+  /// The used fraction of a disk at which it becomes read-only; nil for 0.95.
+  package var diskUsageLimit: Double?
   /// Whether it serves reads, fences and recovery only.
   public var isReadOnly: Bool
   /// Why it takes no ordinary entries and what to do about it, if it told.

@@ -27,6 +27,7 @@ enum BookieRegistration {
     var networkLocation: String?
     var freeDiskBytes: Int64?
     var totalDiskBytes: Int64?
+    var diskUsageLimit: Double?
     var readOnly: Bool?
     var problem: String?
   }
@@ -48,10 +49,12 @@ enum BookieRegistration {
     guard !id.isEmpty, !id.contains("/"),
       let value = try? JSONDecoder().decode(Value.self, from: Data(record.value))
     else { return nil }
-    return BookieInfo(
+    var info = BookieInfo(
       id: id, host: value.host, port: value.port, httpPort: value.httpPort, networkLocation: value.networkLocation,
       freeDiskBytes: value.freeDiskBytes, totalDiskBytes: value.totalDiskBytes,
       isReadOnly: isDeeper || value.readOnly == true, problem: value.problem)
+    info.diskUsageLimit = value.diskUsageLimit
+    return info
   }
 
   /// The copies that a record below ``damaged`` names; nil if it makes no sense.

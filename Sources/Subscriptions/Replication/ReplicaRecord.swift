@@ -210,3 +210,10 @@ extension ReplicaRecord {
     for part in coded.early { early[part.reporter] = try MessageSet(part.messages) }
   }
 }
+
+extension TopicCursor {
+  /// Nil unless it is the cursor of a replicated subscription with a readable record.
+  package var generationEpoch: Int64? {
+    replication.flatMap { try? ReplicaRecord($0, markDelete: markDelete) }?.generation.epoch
+  }
+}

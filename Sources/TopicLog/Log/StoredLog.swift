@@ -22,11 +22,14 @@ public struct StoredLog: Sendable {
     package var hasRelayBacklog: Bool
     /// What was saved together with the position.
     package var attachment: [UInt8]?
-    var markDelete: Position
+    private let state: CursorState
+
+    package var markDelete: Position { state.markDelete }
+    package var acknowledgements: AcknowledgementList { AcknowledgementList(state) }
 
     init(_ state: CursorState, in chain: LedgerChain) {
       attachment = state.attachment
-      markDelete = state.markDelete
+      self.state = state
       hasRelayBacklog = state.relay.flatMap { chain.first(after: $0.pin) } != nil
       backlogEntries = state.backlog(in: chain)
       messageBacklog = state.messageBacklog(in: chain)
@@ -41,6 +44,8 @@ public struct StoredLog: Sendable {
   public private(set) var needsOpening: Bool
   /// Whether the log has had transactions.
   package private(set) var hasTransactions: Bool
+  package fileprivate(set) var hasBackupMark: Bool = false
+  package fileprivate(set) var isTerminated: Bool = false
   /// The cursors by name.
   public let cursors: NameMap<Cursor>
   private let chain: LedgerChain
@@ -140,6 +145,7 @@ extension StoredLog {
     }
     for (name, state) in states { cursors[name] = Cursor(state, in: chain) }
     self.init(chain: chain, cursors: cursors, needsOpening: needsOpening, hasTransactions: record.hasTransactions)
+    (hasBackupMark, isTerminated) = (record.hasBackup, record.hasTerminatedAt)
     trimDelay = TrimDelay(record)
   }
 }

@@ -10,7 +10,8 @@ final class TopicRecordStore: @unchecked Sendable {
   private let owner: UInt64 = Chance.number(in: 1 ... .max)
   private(set) var epoch: Int64 = 0
   private var recordVersion: MetadataVersion?
-  private var createdAtMs: Int64 = 0
+  private(set) var createdAtMs: Int64 = 0
+  var hasBackup: Bool = false
   private var isDeleting: Bool = false
   var needsLease: Bool = false
   var hasTransactions: Bool = false
@@ -173,6 +174,7 @@ final class TopicRecordStore: @unchecked Sendable {
       condemned = Set(record.condemnedLedgers)
       condemnedCopies = record.condemnedCopies
       sideLedgers = record.sideLedgers
+      hasBackup = record.hasBackup
       views = ViewReplication(record)
       trimDelay = TrimDelay(record)
       (needsLease, savedNeedsLease) = (record.needsLease, record.needsLease)
@@ -229,6 +231,7 @@ final class TopicRecordStore: @unchecked Sendable {
     record.condemnedLedgers = condemned.sorted()
     record.condemnedCopies = condemnedCopies
     record.sideLedgers = sideLedgers
+    if hasBackup { record.hasBackup = true }
     views.write(to: &record)
     trimDelay.write(to: &record)
     record.deleting = isDeleting

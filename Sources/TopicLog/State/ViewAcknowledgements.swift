@@ -10,8 +10,8 @@ package struct ViewAcknowledgements: Sendable {
   private static let savedPartialBytes: Int = 64 << 10
 
   /// In order, and not adjacent.
-  private var ranges: Deque<Range<Position>> = []
-  private var partial: PartialBatches = PartialBatches()
+  private(set) var ranges: Deque<Range<Position>> = []
+  private(set) var partial: PartialBatches = PartialBatches()
 
   package var isEmpty: Bool { ranges.isEmpty && partial.isEmpty }
 

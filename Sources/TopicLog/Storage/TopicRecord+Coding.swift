@@ -8,6 +8,7 @@ import MetadataStore
 /// byte, which is not valid protobuf and makes them refuse the topic.
 extension TopicRecord {
   private enum Feature: String {
+    case backup
     case offload
     case sideLedgers = "side-ledgers"
     case compactedBatches = "compacted-batches"
@@ -22,6 +23,14 @@ extension TopicRecord {
     set {
       requiredFeatures.removeAll { $0 == Feature.transactions.rawValue }
       if newValue { requiredFeatures.append(Feature.transactions.rawValue) }
+    }
+  }
+
+  var hasBackup: Bool {
+    get { requiredFeatures.contains(Feature.backup.rawValue) }
+    set {
+      requiredFeatures.removeAll { $0 == Feature.backup.rawValue }
+      if newValue { requiredFeatures.append(Feature.backup.rawValue) }
     }
   }
 
@@ -71,6 +80,7 @@ extension TopicRecord {
     }
     if !sideLedgers.isEmpty { record.requiredFeatures.append(Feature.sideLedgers.rawValue) }
     if compactedBatchesBefore > 0 { record.requiredFeatures.append(Feature.compactedBatches.rawValue) }
+    if hasBackup { record.hasBackup = true }
     if sendsView { record.requiredFeatures.append(Feature.viewTransfer.rawValue) }
     record.needsLease = needsLease
     record.hasTransactions = hasTransactions

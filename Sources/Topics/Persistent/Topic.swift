@@ -82,6 +82,7 @@ public final class Topic: @unchecked Sendable {
   var compactor: TopicCompactor { TopicCompactor(self) }
   var backlog: BacklogMonitor { BacklogMonitor(self) }
   package var maintenance: TopicMaintenance { TopicMaintenance(self) }
+  package var backup: TopicBackup { TopicBackup(self) }
   var usage: TopicUsage { TopicUsage(self) }
   package var transactions: TopicTransactions { TopicTransactions(self) }
 
@@ -262,13 +263,21 @@ public final class Topic: @unchecked Sendable {
     let (parked, isFirst) = await perform {
       ($0.usage.parkedBacklogs.flatMap(TopicParking($0).marks), $0.beginClosing(.topicClosed))
     }
-    guard isFirst else { return }
+    guard isFirst else { return await closeSealed() }
     await closeQuorum()
     await replicators.stopAll(of: self)
     await perform { $0.replicators.markCursors(of: $0, parked: parked) }
     await drain()
     await perform { $0.snapshots.stage() }
     leave(await perform { $0.log.stored })
+    await logger.attempt("close the topic log", level: .info) { try await log.close() }
+  }
+
+  /// The subscriptions have left memory, so the topic cannot tell whether it is settled.
+  private func closeSealed() async {
+    guard await eventLoop.perform({ exchange(&self.lifecycle.isSealed, with: false) }) else { return }
+    await eventLoop.perform { self.quorum?.close() }
+    await replicators.stopAll(of: self)
     await logger.attempt("close the topic log", level: .info) { try await log.close() }
   }
 

@@ -17,6 +17,8 @@ package struct TopicLifecycle: Sendable {
   var isTerminated = false
   /// Whether the topic is being deleted, not only closed.
   package var isDeleted = false
+  /// Whether the topic is closed but its log is not, because a deletion waits for the backup.
+  package internal(set) var isSealed: Bool = false
   /// Whether clients are kept out for a moment, because the topic is about to be deleted or terminated.
   package var isReserved = false
 

@@ -283,6 +283,10 @@ package struct TopicLoader: Sendable {
     try await topic.onLoop { topic in
       for (name, cursor) in topic.log.cursors where cursor.isDurable {
         if name == Topic.progressCursorName { continue }
+        if name == TopicBackup.cursorName {
+          cursor.isActive = false
+          continue
+        }
         if name == CompactionCursor.name {
           cursor.isActive = false
           _ = topic.compactor.use()

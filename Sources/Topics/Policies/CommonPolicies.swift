@@ -11,6 +11,7 @@ struct CommonPolicies: Hashable, Sendable {
   let replicationBacklogLimit: ReplicationBacklogLimit?
   let replicationStartPoint: ReplicationStartPoint
   let replicateSubscriptions: Bool
+  let isBackedUp: Bool
   let publishRate: PublishRate
   let subscribeRate: SubscribeRate
   let dispatchRate: DispatchRate
@@ -31,6 +32,7 @@ struct CommonPolicies: Hashable, Sendable {
     replicationBacklogLimit = applied[PolicyTable.shared.replicationBacklogLimit]
     replicationStartPoint = applied.replicationStartPoint
     replicateSubscriptions = applied.replicateSubscriptions
+    isBackedUp = applied[PolicyTable.shared.backup] != nil
     publishRate = applied.publishRate
     subscribeRate = applied.subscribeRate
     dispatchRate = applied.dispatchRate

@@ -12,14 +12,20 @@ final class TopicPolicyApplier: @unchecked Sendable {
       for cluster in await topic.perform({ $0.change(to: new) }) {
         await topic.replicators.remove(cluster, of: topic)
       }
-      return await topic.replicators.startMissing(of: topic)
+      return await Self.startMissing(of: topic)
     }
     if failure != nil { startLater(topic) }
   }
 
   /// Returns why a replicator could not be started.
   func startReplicators(of topic: Topic) async -> BrokerError? {
-    await inTurn(topic) { await topic.replicators.startMissing(of: topic) }
+    await inTurn(topic) { await Self.startMissing(of: topic) }
+  }
+
+  /// Must run in a task on the topic's loop.
+  private static func startMissing(of topic: Topic) async -> BrokerError? {
+    let failure: BrokerError? = await topic.replicators.startMissing(of: topic)
+    return topic.backup.isConcerned ? await topic.backup.followPolicy() ?? failure : failure
   }
 
   private func startLater(_ topic: Topic) {

@@ -89,11 +89,14 @@ extension Topic {
 
   /// Makes committed transactions void. Returns when that is durable.
   package func hide(_ void: TransactionRanges) async throws {
-    try await onLoop { topic in
+    let backupCursor: TopicCursor? = try await onLoop { topic in
       try topic.requireOpen()
       topic.transactionDesk?.overrule(void.ids, topic)
       topic.logger.warning("a refill hid committed transactions that are void in the active region")
+      topic.backup.update { $0.interrupt(.changedHistory) }
+      return topic.backup.cursor
     }
+    try await backupCursor?.flush()
     try await snapshots.save()
   }
 

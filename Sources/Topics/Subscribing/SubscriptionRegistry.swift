@@ -218,6 +218,7 @@ package struct SubscriptionRegistry: Sendable {
         throw BrokerError.notReady("Topic \(topic.name) is being unloaded: look it up again")
       }
       self[name] = subscription
+      topic.backup.subscribed(subscription.cursor)
       if isReplicated == false { subscription.setReplicationFlag(false) }
       topic.subscriptionSync.apply(to: subscription)
       topic.transactionAcknowledgements.opened(subscription)

@@ -151,6 +151,12 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
         case .aborted: counters.aborts += 1
         case .void: counters.voids += 1
         }
+        // The backup must not save the intents and the commit marker of a transaction that did not take effect.
+        if outcome != .committed, outcome == .void || part.marker?.record.outcome == .committed,
+          topic.log.hasBackupMark
+        {
+          buffer.correct(id, to: outcome, throughLedger: topic.log.lastConfirmed.ledgerID)
+        }
         gate.forget(id)
         tell(id, outcome, part.intents, topic)
         // The listeners wake dispatchers and replicators.

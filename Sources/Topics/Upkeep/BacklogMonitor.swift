@@ -115,6 +115,7 @@ struct BacklogMonitor: Sendable {
   private var backlogStart: (position: Position, cursor: String)? {
     topic.log.cursors.values.filter {
       $0.isDurable && $0.name != Topic.progressCursorName && $0.name != CompactionCursor.name
+        && $0.name != TopicBackup.cursorName
     }
     .compactMap { cursor in cursor.firstMessage.map { (position: $0, cursor: cursor.name) } }
     .min { $0.position < $1.position }

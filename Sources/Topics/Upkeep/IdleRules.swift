@@ -9,6 +9,7 @@ package struct IdleRules: Equatable, Sendable {
   private let regionLimits: RegionLimits
   private let regionRules: [Set<String>]
   private let offload: OffloadRules
+  private let isBackedUp: Bool
   private let compactionThreshold: Int64?
   private let quorum: ReplicationQuorum?
   private let restore: RestoreOrder?
@@ -24,6 +25,7 @@ package struct IdleRules: Equatable, Sendable {
     regionLimits = policies.limits
     regionRules = [Set(namespace.residencyDeny), Set(namespace.allowedClusters)]
     offload = policies.offload
+    isBackedUp = policies.common.isBackedUp
     compactionThreshold = policies.compactionThreshold
     quorum = policies.replicationQuorum
     restore = policies.common.restore

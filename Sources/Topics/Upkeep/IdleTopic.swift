@@ -61,9 +61,11 @@ package struct IdleTopic: Sendable {
 
   static func isSubscription(_ cursor: String) -> Bool {
     cursor != Topic.progressCursorName && !Topic.isReplicatorCursor(cursor) && cursor != CompactionCursor.name
+      && cursor != TopicBackup.cursorName
   }
 
   package func need(_ policies: EffectivePolicies, _ configuration: BrokerConfiguration, nowMs: Int64) -> Need {
+    if log.hasBackupMark, !policies.common.isBackedUp { return .loading }
     // What a visit could not change waits as long as in a topic that is loaded.
     if let visitedMs,
       !MaintenanceSchedule.isDue(visitedMs, everyMs: configuration.retentionCheckInterval.milliseconds, nowMs: nowMs)
@@ -116,7 +118,7 @@ package struct IdleTopic: Sendable {
 
   /// The bytes of the messages from the slowest cursor to the end.
   package var backlogSize: Int64 {
-    log.cursors.filter { $0.key != Topic.progressCursorName && $0.key != CompactionCursor.name }
+    log.cursors.filter { Self.isSubscription($0.key) || Topic.isReplicatorCursor($0.key) }
       .map(\.value.messageBacklog.bytes).max() ?? 0
   }
 }

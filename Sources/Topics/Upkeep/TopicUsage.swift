@@ -125,6 +125,7 @@ struct TopicUsage: Sendable {
     !topic.producers.hasClients && isLeftBySubscriptions(nowMs: nowMs) && !topic.lifecycle.isTerminated
       && topic.policies.givesUp(idleSinceMs: state.lastUseMs, nowMs: nowMs) && useElsewhere == nil
       && !mayMissMessages && !topic.compactor.keepsMessages && !topic.transactions.hasUndecided
+      && !topic.backup.hasUnsaved
   }
 
   /// Throws if the topic has producers or subscriptions in this region.

@@ -2,6 +2,7 @@ import Bytes
 import Catalog
 import Checksums
 import Failover
+import Topics
 
 /// What the examination of some settled topics found, by the fingerprint of each topic's records.
 ///
@@ -17,7 +18,7 @@ struct IdlePage: Equatable, Sendable {
   }
 
   /// Raise it with any change of the encoding, of ``IdleSummary/packed``, or of what makes a topic settled.
-  private static let version: UInt8 = 1
+  private static let version: UInt8 = 2
   /// Entries beyond this size are left out, to stay far below etcd's limit for a request.
   static let maximumBytes: Int = 256 << 10
 
@@ -57,7 +58,7 @@ struct IdlePage: Equatable, Sendable {
       buffer.writeInteger(UInt16(truncatingIfNeeded: text.utf8.count))
       buffer.writeString(text)
     }
-    let flags: [Bool] = [profile.keepsMessages, profile.isReadyForFailover, profile.sleepsThroughEpochs]
+    let flags: [Bool] = [profile.keepsMessages, profile.isReadyForFailover, profile.sleepsThroughEpochs, profile.backup != nil]
     let numbers: [Int64] = [
       Int64(profile.subscriptions), Int64(profile.replicatedSubscriptions), Int64(profile.quorum?.regions ?? -1),
       profile.quorum?.maxLagMs ?? 0,
@@ -71,13 +72,17 @@ struct IdlePage: Equatable, Sendable {
       buffer.writeInteger(UInt8(profile.replicas[region] == nil ? 0 : 1))
       buffer.writeInteger(profile.replicas[region] ?? 0)
     }
+    if let backup: BackupStanding = profile.backup {
+      buffer.writeInteger(backup.series)
+      buffer.writeInteger(backup.base)
+    }
     var written: ByteBuffer = buffer
     return readProfile(from: &written) == profile ? buffer : nil
   }
 
   private static func readProfile(from buffer: inout ByteBuffer) -> IdleProfile? {
     func text() -> String? { buffer.readInteger(as: UInt16.self).flatMap { buffer.readString(length: Int($0)) } }
-    guard let flags: [UInt8] = buffer.readBytes(length: 3), let subscriptions: Int64 = buffer.readInteger(),
+    guard let flags: [UInt8] = buffer.readBytes(length: 4), let subscriptions: Int64 = buffer.readInteger(),
       let replicated: Int64 = buffer.readInteger(), let quorum: Int64 = buffer.readInteger(),
       let maxLagMs: Int64 = buffer.readInteger(), let keys: String = text(), let regions: UInt16 = buffer.readInteger()
     else { return nil }
@@ -93,6 +98,10 @@ struct IdlePage: Equatable, Sendable {
       else { return nil }
       profile.destinations?.insert(region)
       if isReplica == 1 { profile.replicas[region] = incarnation }
+    }
+    if flags[3] == 1 {
+      guard let series: Int64 = buffer.readInteger(), let base: Int64 = buffer.readInteger() else { return nil }
+      profile.backup = BackupStanding(series: series, base: base)
     }
     return profile
   }

@@ -1,0 +1,85 @@
+import Broker
+import Catalog
+import EventLoops
+import MetadataStore
+import Ownership
+import TopicLog
+import Topics
+
+/// Holds a deletion until the backup has the topic's last entries. Thread-safe.
+final class DeletionWait: DeletionWitness {
+  /// How long a topic stays sealed for a deletion that may have been given up.
+  private static let sealTime: TimeAmount = .seconds(60)
+
+  private let broker: Broker
+  private let limit: TimeAmount
+  private let requestRound: @Sendable (NamespaceName) async -> Void
+  private var topics: BackupTopics { BackupTopics(broker) }
+  private var metadata: any MetadataStore { broker.policies.metadata }
+
+  init(broker: Broker, interval: Duration, requestRound: @escaping @Sendable (NamespaceName) async -> Void) {
+    (self.broker, self.requestRound) = (broker, requestRound)
+    // Shorter than the timeouts of admin clients and of requests between brokers.
+    limit = TimeAmount(min(interval * 10, .seconds(20)))
+  }
+
+  func willDelete(_ name: TopicName) async throws {
+    do {
+      guard let id: Int64 = try await save(name) else { return }
+      let note = DeletionNote(topic: name, id: id, atMs: WallClock.nowMs())
+      try await metadata.put(note.key, PolicyJSON.encode(note))
+    } catch {
+      // Unless it is marked as deleted, the topic serves its clients again.
+      if let topic: Topic = topics.loaded(name) { await topics.unload(topic) }
+      throw BrokerError.notReady(
+        "Topic \(name) cannot be deleted until it is backed up: \(error). Check `meridian backup status "
+          + "\(name.namespace)` and try again, or disable the backup")
+    }
+  }
+
+  func willDelete(_ namespace: NamespaceName) async throws {
+    // The window must reach the last messages, and the deletions must be recorded.
+    await requestRound(namespace)
+    do {
+      try await wait(in: namespace) { try await metadata.keys(prefix: DeletionNote.prefix(of: namespace)).isEmpty }
+    } catch {
+      throw BrokerError.notReady("The deletion of namespace \(namespace) is waiting for its backup: \(error)")
+    }
+  }
+
+  /// Returns the topic's ID in the backup; nil if it has none.
+  private func save(_ name: TopicName) async throws -> Int64? {
+    if !topics.isPresent(name) {
+      guard let log = try await StoredLog.read(name: name.storagePath, metadata: metadata) else { return nil }
+      // Nobody else can load a topic that is marked as deleted.
+      if broker.policies.isBeingDeleted(name), BackupStanding(log)?.isSaved != false { return BackupProgress(log)?.id }
+    }
+    guard let topic: Topic = try await topics.visit(name) else { return nil }
+    await topic.eventLoop.perform { topic.backup.seal() }
+    topic.eventLoop.scheduleTask(in: Self.sealTime) { [weak self, weak topic] in
+      if let self, let topic { Task(on: topic.eventLoop) { await self.topics.unload(topic) } }
+    }
+    try await wait(in: name.namespace) { try await topic.eventLoop.submit { try Self.isSaved(topic) }.get() }
+    guard try await topic.log.confirmOwnership() else { throw BrokerError.notReady("another broker has taken it") }
+    return await topic.eventLoop.perform { topic.backup.progress?.id }
+  }
+
+  private static func isSaved(_ topic: Topic) throws -> Bool {
+    guard let log: StoredLog = topic.log.stored else { throw BrokerError.notReady("it was unloaded") }
+    return topic.lifecycle.pendingAppends == 0 && BackupStanding(log)?.isSaved != false
+  }
+
+  /// Asks for rounds until the condition holds, or the backup is disabled.
+  private func wait(in namespace: NamespaceName, until isDone: () async throws -> Bool) async throws {
+    let deadline: NIODeadline = .now() + limit
+    var nextRequest: NIODeadline = .now()
+    while broker.policies.backupPolicy(of: namespace) != nil, try await !isDone() {
+      guard .now() < deadline else { throw BrokerError.notReady("no round of the backup has finished in time") }
+      if .now() >= nextRequest {
+        nextRequest = .now() + .seconds(1)
+        Task(on: topics.group.next()) { await self.requestRound(namespace) }
+      }
+      try await pause(for: .milliseconds(25))
+    }
+  }
+}
