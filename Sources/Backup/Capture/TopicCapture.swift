@@ -68,7 +68,9 @@ final class TopicCapture: @unchecked Sendable {
       outcome.hasMore = true
     }
     state.savedThrough = copied.through
-    if isWhole || Self.digest(of: schemas) != step.from.schemas { state.schemas = schemas }
+    // A deletion in all regions removes the schemas before the topic.
+    let areGone: Bool = schemas.isEmpty && topic.lifecycle.isSealed
+    if isWhole || Self.digest(of: schemas) != step.from.schemas, !areGone { state.schemas = schemas }
     try await packs.add { $0.add(state) }
     (step.to.position, step.to.state, step.to.schemas) = (copied.through, digest, Self.digest(of: schemas))
     step.to.interruption = nil
@@ -89,7 +91,8 @@ final class TopicCapture: @unchecked Sendable {
       state.schemas = try await readSchemas()
       try await packs.add { $0.add(state) }
     }
-    let reached: Position = try await copy(after: range.after, through: range.through, to: packs, until: deadline).through
+    let reached: Position = try await copy(after: range.after, through: range.through, to: packs, until: deadline)
+      .through
     step.to.copy?.after = reached
     if reached >= range.through { (step.to.base, step.to.copy) = (order.base, nil) }
   }

@@ -30,7 +30,7 @@ package struct SchemaSet: Sendable {
 
   /// Oldest first, with the marks of deletions.
   package let numbered: [SchemaRecord]
-  let aliases: [SchemaRecord]
+  package let aliases: [SchemaRecord]
 
   init(_ records: [SchemaRecord]) {
     let sorted: [SchemaRecord] = records.sorted { $0.version < $1.version }

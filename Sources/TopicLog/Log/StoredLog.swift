@@ -163,6 +163,7 @@ extension TopicLog {
     var log: StoredLog = StoredLog(
       chain: chain, cursors: cursors, needsOpening: false, hasTransactions: record.hasTransactions)
     if record.trimDelay.hasMarks { log.trimDelay = record.trimDelay }
+    (log.hasBackupMark, log.isTerminated) = (record.hasBackup, record.terminatedAt != nil)
     return log
   }
 

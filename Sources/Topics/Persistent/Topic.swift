@@ -275,7 +275,7 @@ public final class Topic: @unchecked Sendable {
 
   /// The subscriptions have left memory, so the topic cannot tell whether it is settled.
   private func closeSealed() async {
-    guard await eventLoop.perform({ exchange(&self.lifecycle.isSealed, with: false) }) else { return }
+    guard await eventLoop.perform({ Swift.exchange(&self.lifecycle.isSealed, with: false) }) else { return }
     await eventLoop.perform { self.quorum?.close() }
     await replicators.stopAll(of: self)
     await logger.attempt("close the topic log", level: .info) { try await log.close() }
