@@ -25,6 +25,20 @@ import Testing
     #expect(first > 0)
   }
 
+  @Test(arguments: ["s", TopicLog.backupCursorName])
+  func aNewCursorRestartsTheDelayUnlessItIsTheBackups(name: String) async throws {
+    let (ledgers, metadata) = (FakeLedgers(), MemoryMetadata())
+    let former = try await TopicLog.fake(ledgers, metadata)
+    _ = try await former.append("a")
+    try await former.close()
+    let log = try await TopicLog.fake(ledgers, metadata) { ($0.retentionSize, $0.protectionMs) = (0, 3_600_000) }
+    try await log.trim()
+    _ = try await log.openCursor(name, initial: .earliest)
+    #expect(try await log.on { log.record.trimDelay.hasMarks } == (name != "s"))
+    #expect(try await log.readAll() == ["a"])
+    try await log.close()
+  }
+
   @Test func storesNothingWithoutProtection() throws {
     var (delay, record) = (TrimDelay(), TopicRecord())
     delay.truncate(through: 7)

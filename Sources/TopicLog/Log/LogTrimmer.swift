@@ -22,7 +22,7 @@ final class LogTrimmer: @unchecked Sendable {
   /// Exempts from retention the closed ledgers that every durable cursor has passed by now.
   func truncate() {
     let passed: [Int64] = log.chain.trimmable(
-      acknowledged: acknowledged, floor: nil, retention: .nothing, nowMs: WallClock.nowMs())
+      acknowledged: acknowledged(ignoring: nil), floor: nil, retention: .nothing, nowMs: WallClock.nowMs())
     if let last: Int64 = passed.last { log.record.trimDelay.truncate(through: last) }
   }
 
@@ -67,22 +67,25 @@ final class LogTrimmer: @unchecked Sendable {
     return ids.filter { $0 <= last }
   }
 
-  private func released(floor: Position?) -> [Int64] {
+  private func released(floor: Position?, ignoring ignored: String? = nil) -> [Int64] {
     log.record.trimDelay.released(
-      in: log.chain, acknowledged: acknowledged, floor: floor, retention: log.configuration.retention,
+      in: log.chain, acknowledged: acknowledged(ignoring: ignored), floor: floor,
+      retention: log.configuration.retention,
       nowMs: WallClock.nowMs())
   }
 
-  private var acknowledged: Position {
+  private func acknowledged(ignoring ignored: String?) -> Position {
     var position: Position = .latest
-    for cursor in log.cursors.values where cursor.isDurable { position = min(position, cursor.safeMarkDelete) }
+    for cursor in log.cursors.values where cursor.isDurable && cursor.name != ignored {
+      position = min(position, cursor.safeMarkDelete)
+    }
     return position
   }
 
-  /// Holds and floors are temporary, so they do not restart a delay.
+  /// Holds, floors and the bases of a backup do not restart a delay: they recur, so it might never end.
   private func updateDelay() {
     if log.configuration.protectionMs != nil {
-      let ids: [Int64] = released(floor: nil)
+      let ids: [Int64] = released(floor: nil, ignoring: TopicLog.backupCursorName)
       if log.record.trimDelay.observe(released: ids, nowMs: WallClock.nowMs()) { isDelayUnsaved = true }
     } else if log.record.trimDelay.hasMarks {
       log.record.trimDelay.dropMarks()

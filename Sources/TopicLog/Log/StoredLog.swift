@@ -106,13 +106,18 @@ public struct StoredLog: Sendable {
   /// Whether there are ledgers that every cursor has passed, but for one that moves when the log is opened, and that
   /// retention gives up. A protected log must also be opened to start or cancel their delay.
   public func isTrimmable(_ configuration: TopicLogConfiguration, ignoring ignored: String, nowMs: Int64) -> Bool {
-    var acknowledged = Position.latest
-    for (name, cursor) in cursors where name != ignored { acknowledged = min(acknowledged, cursor.markDelete) }
-    let ids: [Int64] = trimDelay.released(
-      in: chain, acknowledged: acknowledged, retention: configuration.retention, nowMs: nowMs)
+    func released(alsoIgnoring other: String?) -> [Int64] {
+      var acknowledged: Position = .latest
+      for (name, cursor) in cursors where name != ignored && name != other {
+        acknowledged = min(acknowledged, cursor.markDelete)
+      }
+      return trimDelay.released(in: chain, acknowledged: acknowledged, retention: configuration.retention, nowMs: nowMs)
+    }
+    let ids: [Int64] = released(alsoIgnoring: nil)
     guard let keepMs: Int64 = configuration.protectionMs else { return !ids.isEmpty || trimDelay.hasMarks }
     var delay: TrimDelay = trimDelay
-    return delay.observe(released: ids, nowMs: nowMs) || delay.lastExpired(keepMs: keepMs, nowMs: nowMs) >= 0
+    return delay.observe(released: released(alsoIgnoring: TopicLog.backupCursorName), nowMs: nowMs)
+      || !ids.isEmpty && delay.lastExpired(keepMs: keepMs, nowMs: nowMs) >= 0
   }
 }
 

@@ -2,6 +2,8 @@ import EventLoops
 
 /// The required feature that keeps a release without backups from taking the backup's cursor for a subscription.
 extension TopicLog {
+  package static let backupCursorName: String = "pulsar.replica.backup"
+
   /// On the loop.
   package var hasBackupMark: Bool { record.hasBackup }
 

@@ -8,7 +8,7 @@ import Transactions
 /// The part of a topic that keeps the backup's cursor. Used on the topic's loop.
 package struct TopicBackup: Sendable {
   /// Every release reserves this prefix, so no subscription has the name.
-  package static let cursorName: String = "pulsar.replica.backup"
+  package static let cursorName: String = TopicLog.backupCursorName
 
   private let topic: Topic
 
