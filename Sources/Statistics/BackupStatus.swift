@@ -12,6 +12,9 @@ package struct BackupStatus: Codable, Hashable, Sendable {
     }
   }
 
+  /// A restore uses the subscriptions from this long before its time.
+  package static let settlingMs: Int64 = 5000
+
   package var namespace: String
   /// The URL of the backup.
   package var to: String
@@ -28,6 +31,8 @@ package struct BackupStatus: Codable, Hashable, Sendable {
   package var windowEndMs: Int64?
   /// Nothing has changed between the window's end and this time. An idle namespace rarely writes a manifest.
   package var unchangedThroughMs: Int64?
+  /// The end of the last round that saved anything.
+  package var lastChangeMs: Int64?
   /// Set while a base is being written.
   package var baseStartedAtMs: Int64?
   /// The data that brokers have not saved yet; nil if it is unknown.

@@ -81,7 +81,10 @@ struct AdminRESTTests {
     }
   }
 
-  @Test("Every policy of the table is set, read and cleared", arguments: NamespacePolicyEndpoint.all.map(\.path))
+  // The backup policy needs a store and a key, so test_backup_rounds.py sets it.
+  @Test(
+    "Every policy of the table is set, read and cleared",
+    arguments: NamespacePolicyEndpoint.all.map(\.path).filter { $0 != "backup" })
   func policyTable(_ path: String) async throws {
     let bodies = [
       "retention": #"{"retentionTimeInMinutes":1,"retentionSizeInMB":2}"#,

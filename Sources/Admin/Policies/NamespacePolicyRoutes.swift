@@ -35,6 +35,9 @@ struct NamespacePolicyRoutes {
           warning = try await services.shortage(of: request.value(BookieAffinityGroup.self, endpoint.path), persistence)
         case "offloadPolicies": offload = try await services.authorizedNamespaceOffloadPolicy(request)
         case "isAllowAutoUpdateSchema": try await services.storeReplicatorExemption(request)
+        case "backup":
+          try await services.backups.enable(request.value(BackupPolicy.self, endpoint.path), in: request.namespace)
+          return .noContent
         case "migration":
           guard let broker = services.sources.member else { break }
           try await PulsarMigration(broker: broker, reports: services.sources.mesh).setMigrated(
@@ -62,6 +65,10 @@ struct NamespacePolicyRoutes {
       }
       routes.delete("\(one)/\(endpoint.path)", needs: endpoint.facts.isForSuperusers ? .operate : .administer) {
         request in
+        if endpoint.path == "backup", let backups = services.sources.backups {
+          try await backups.disable(request.namespace)
+          return .noContent
+        }
         if endpoint.path == "migration", let broker = services.sources.member {
           try await PulsarMigration(broker: broker, reports: services.sources.mesh).setMigrated(
             false, request.namespace)

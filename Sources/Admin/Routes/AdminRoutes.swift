@@ -55,6 +55,7 @@ enum AdminRoutes {
     PauseRoutes(services: services, logger: logger).register(&routes)
     LinkRoutes(services: services).register(&routes)
     CanaryRoutes(services: services).register(&routes)
+    BackupRoutes(services: services).register(&routes)
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
     CredentialRoutes(services: services).register(&routes)

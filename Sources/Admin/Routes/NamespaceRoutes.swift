@@ -57,6 +57,7 @@ struct NamespaceRoutes {
       if body.offloadPolicies != nil, warning == nil {
         warning = try await services.offloadPolicyChanged(in: request.namespace)
       }
+      if body.backup != nil { warning = "The backup policy was not stored; set it with `meridian backup enable`" }
       return services.stored(lacking: MissingFeature.requested(by: body), warning: warning)
     }
     routes.delete(one, needs: .administer) { request in

@@ -1,3 +1,4 @@
+import Backup
 import Broker
 import Catalog
 import EventLoops
@@ -28,6 +29,8 @@ public struct AdminSources: Sendable {
   package var load: @Sendable () async -> LoadReport = { LoadReport() }
   /// Decides where namespaces may offload to; nil without tiered storage.
   package var offload: (any OffloadAuthority)?
+  /// Nil on a witness.
+  package var backups: BackupService?
   /// The region's dynamic settings.
   package var settings: (any DynamicSettingsAuthority)?
   /// Starts the graceful shutdown of the process.

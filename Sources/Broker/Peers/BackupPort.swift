@@ -22,7 +22,7 @@ package final class BackupPort: Sendable {
   /// One status for each namespace with a backup policy. Any broker can tell, even without a leader.
   package func statuses() async -> [BackupStatus] { await reference.withLockedValue { $0.host }?.statuses() ?? [] }
 
-  func answer(_ call: String) async throws -> String {
+  package func answer(_ call: String) async throws -> String {
     guard let host = reference.withLockedValue({ $0.host }) else {
       throw BrokerError.notReady("The broker is not running the backup service")
     }

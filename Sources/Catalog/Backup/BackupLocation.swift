@@ -46,6 +46,14 @@ package struct BackupLocation: Hashable, Sendable, CustomStringConvertible {
       endpoint: endpoint ?? inherited("ServiceEndpoint"))
   }
 
+  /// Whether both reference the same objects, whatever the credentials.
+  package func isSamePlace(as other: BackupLocation) -> Bool {
+    // An invalid location equals none.
+    guard let own = try? place(), let theirs = try? other.place() else { return false }
+    return own.driver == theirs.driver && own.endpoint == theirs.endpoint
+      && "\(own.container)/\(prefix)".utf8.elementsEqual("\(theirs.container)/\(other.prefix)".utf8)
+  }
+
   private func directory() throws(InputError) -> OffloadPlace {
     // Its own error would mention an offload setting.
     guard !url.hasControlCharacters, let place = try? OffloadPlace(fileSystemURI: url) else {

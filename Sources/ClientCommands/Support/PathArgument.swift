@@ -11,7 +11,7 @@ package struct PathArgument: InputArgument {
   package init(reading argument: String) throws(InputError) { path = try PathText.read(argument) }
 
   /// The path from the root. Symbolic links are kept, because renewing a secret can change their target.
-  var absolute: String {
+  package var absolute: String {
     let whole = path.hasPrefix("/") ? path : FileManager.default.currentDirectoryPath + "/" + path
     return "/" + whole.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
   }

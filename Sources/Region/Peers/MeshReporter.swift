@@ -80,6 +80,21 @@ package final class MeshReporter: MeshReporting {
     PolicyDifference.find(in: namespaces.all(others: [], surveys: []), others: contents().statuses)
   }
 
+  /// How far this region is behind each other region of a namespace, by their last reports; -1 if that is unknown.
+  func inboundLagMs(of namespace: NamespaceName) -> [String: Int64] {
+    var lag: [String: Int64] = [:]
+    for region in broker.policies.replicationPlan(in: namespace)?.remoteClusters ?? [] { lag[region] = -1 }
+    for other in contents().statuses {
+      let rows: [NamespaceLag] = other.status.report.namespaces
+      guard let row = rows.first(where: { $0.to == replication.region && $0.namespace == "\(namespace)" }) else {
+        continue
+      }
+      lag[other.status.region] =
+        row.behindSeconds.flatMap { Int64(exactly: ($0 * 1000 + Double(other.ageMs)).rounded()) } ?? -1
+    }
+    return lag
+  }
+
   private func part(isRoutine: Bool = false) async -> Part {
     let contents = contents()
     let linked = replication.channels.compactMap { channel in channel.remoteIncarnation.map { (channel.remote, $0) } }

@@ -1,3 +1,4 @@
+import Backup
 import Ownership
 import Broker
 import Topics
@@ -25,6 +26,7 @@ package struct BrokerCore: Sendable {
 
   package let broker: Broker
   package let replication: ReplicationService
+  package let backups: BackupService?
   let tieredStorage: TieredStorage?
   private let policySync: PolicySync
 
@@ -35,11 +37,14 @@ package struct BrokerCore: Sendable {
   ///   - member: nil where no second broker can reach the metadata.
   ///   - offload: nil for a broker without tiered storage.
   ///   - archives: takes the place of the object stores that policies specify.
+  ///   - backup: nil for a broker without backups.
+  ///   - backupAccess: takes the place of the stores and key files that backup policies specify.
   package init(
     _ configuration: BrokerConfiguration, links: ReplicationConfiguration, cluster: ClusterData,
     namespaces: [NamespaceName],
     metadata: any MetadataStore, ledgers: LedgerClient, member: Member?,
-    offload: TieredStorageConfiguration? = nil, archives: (any LedgerArchives)? = nil, in parts: Assembly,
+    offload: TieredStorageConfiguration? = nil, archives: (any LedgerArchives)? = nil,
+    backup: BackupSettings? = nil, backupAccess: BackupAccess? = nil, in parts: Assembly,
     group: any EventLoopGroup, logger: Logger
   ) async throws {
     var configuration = configuration
@@ -72,6 +77,11 @@ package struct BrokerCore: Sendable {
       logger: logger)
 
     broker.setReplicatorFactory(replication)
+    if let backup, let access = backupAccess ?? tieredStorage?.backupAccess {
+      backups = BackupService(of: broker, settings: backup, access: access, on: group.next())
+    } else {
+      backups = nil
+    }
     policySync = PolicySync(over: replication)
     policySync.receive(at: broker, logger: logger)
     parts.add("policy sync") { [policySync] in policySync.stop() }
@@ -86,5 +96,8 @@ package struct BrokerCore: Sendable {
     policySync.start()
     try await broker.ownership?.join(broker.handover, at: broker.ports.listeners, measure: measure)
     parts.add("bundle ownership") { await broker.ownership?.handOverAll(within: broker.configuration.shutdownTimeout) }
+    guard let backups else { return }
+    backups.start()
+    parts.add("backups") { await backups.stop() }
   }
 }

@@ -58,7 +58,8 @@ struct BrokerRole: Sendable {
       brokerConfiguration(configuration, doorkeeper, peerTrust.brokerTLS), links: links,
       cluster: OwnClusterRecord.addresses(for: configuration, in: metadata),
       namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, member: member,
-      offload: configuration.broker.isWitness ? nil : configuration.tieredStorage, in: parts, group: group,
+      offload: configuration.broker.isWitness ? nil : configuration.tieredStorage, backup: configuration.backup,
+      in: parts, group: group,
       logger: logger)
     let (broker, replication) = (core.broker, core.replication)
     dynamic.follow(in: parts, on: group.next()) { [brokerTLS = peerTrust.brokerTLS] changed in
@@ -113,6 +114,9 @@ struct BrokerRole: Sendable {
       await mesh.start(in: parts, on: group, keepsHistory: configuration.consoleEnabled)
     }
     sources.mesh = mesh
+    sources.backups = core.backups
+    core.backups?.recordInboundLag { mesh.inboundLagMs(of: $0) }
+    sources.metrics.append { BackupMetrics.samples(await broker.backups.statuses(), cluster: replication.region) }
     let failover: FailoverAutomation = FailoverAutomation(of: broker, reports: mesh, on: group.next())
     sources.lagPart = { await mesh.lagPart() }
     sources.member = broker

@@ -126,5 +126,10 @@ extension StandaloneConfiguration {
     .integer(
       "managedLedgerOffloadSweepGraceMs", \.tieredStorage.engine.sweepGraceMs, 0...(1 << 40),
       "Minimum age, in milliseconds, of an orphaned object or unfinished upload before it is deleted."),
+    RegionSetting(
+      "backupIntervalSeconds", "Interval, in seconds, at which brokers add to each backup.",
+      show: { SettingNumber.text($0.backup.interval, in: .seconds(1)) },
+      read: { $0.backup.interval = SettingNumber.time(try SettingNumber.readFraction($1, 0.1...3600), in: .seconds(1)) }
+    ),
   ]
 }

@@ -1,3 +1,4 @@
+import Backup
 import HTTP
 import Access
 import Admin
@@ -55,6 +56,7 @@ public struct StandaloneConfiguration: Sendable {
   /// Limits, defaults of policies and intervals of the broker. What it shares with this configuration is set from here.
   public var broker = BrokerConfiguration(clusterName: "")
   var tieredStorage: TieredStorageConfiguration = TieredStorageConfiguration()
+  var backup: BackupSettings = .init()
   var functionsWorker: FunctionsWorkerSettings = FunctionsWorkerSettings()
   var metricsGateway: MetricsGateway = MetricsGateway()
   /// How links to other regions are made.

@@ -27,15 +27,22 @@ final class OpenStores: Sendable {
 
   /// - Parameter identifier: what topic records save to find the store again.
   func archive(in store: ObjectStoreConfiguration, identifier: String) throws -> ObjectArchive {
+    let (driver, engine): (any ObjectStore, OffloadEngine) = try open(store)
+    return engine.archive(in: driver, store: identifier)
+  }
+
+  func driver(of store: ObjectStoreConfiguration) throws -> any ObjectStore { try open(store).driver }
+
+  private func open(_ store: ObjectStoreConfiguration) throws -> (driver: any ObjectStore, engine: OffloadEngine) {
     try state.withLockedValue { state in
       guard !state.isClosed else { throw RegionError("the broker is shutting down") }
       let running: (group: MultiThreadedEventLoopGroup, engine: OffloadEngine) = state.running ?? start()
       state.running = running
-      if let driver = state.drivers[store] { return running.engine.archive(in: driver, store: identifier) }
+      if let driver = state.drivers[store] { return (driver, running.engine) }
       let driver: any ObjectStore = try store.open(on: running.group, environment: ProcessInfo.processInfo.environment)
       if state.drivers.count >= Self.limit { state.drivers.popFirst()?.value.close() }
       state.drivers[store] = driver
-      return running.engine.archive(in: driver, store: identifier)
+      return (driver, running.engine)
     }
   }
 

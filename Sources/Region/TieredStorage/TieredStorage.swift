@@ -1,3 +1,5 @@
+import ObjectStore
+import Backup
 import Access
 import Admin
 import Catalog
@@ -43,6 +45,20 @@ final class TieredStorage: Sendable {
   func archive(at place: OffloadPlace, key: OffloadPolicy.Key?) throws -> ObjectArchive {
     try stores.archive(
       in: configuration.store(at: place, key: key, broker: defaults), identifier: place.identifier)
+  }
+
+  /// Backups reach their stores with the same drivers and settings.
+  var backupAccess: BackupAccess {
+    BackupAccess { [self] location in
+      var store: ObjectStoreConfiguration = configuration.store(
+        at: try location.place(defaults: defaults), key: nil, broker: defaults)
+      if let path = location.credentialsFile {
+        (store.credentials, store.role) = (.file(path: path, profile: nil), nil)
+      }
+      return try stores.driver(of: store)
+    } readKeyFile: { path in
+      try await NIOThreadPool.singleton.runIfActive { try TextFile.read(path) }
+    }
   }
 
   private func policy(of topic: TopicName) -> OffloadPolicy {

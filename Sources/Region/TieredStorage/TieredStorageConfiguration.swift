@@ -1,3 +1,4 @@
+import Backup
 import Catalog
 import ObjectStore
 import Offload
@@ -61,16 +62,8 @@ package struct TieredStorageConfiguration: Sendable {
   /// How to reach a place, with a policy's key or else with the broker's credentials.
   func store(at place: OffloadPlace, key: OffloadPolicy.Key?, broker: OffloadFields) -> ObjectStoreConfiguration {
     let role: String? = broker[OffloadFields.role]
-    let location: ObjectStoreConfiguration.Location =
-      switch place.driver {
-      case .s3: .s3(bucket: place.container, region: place.region, endpoint: place.endpoint)
-      case .googleCloudStorage:
-        .googleCloudStorage(bucket: place.container, region: place.region, endpoint: place.endpoint)
-      case .azure: .azure(container: place.container, endpoint: place.endpoint)
-      case .filesystem: .directory(place.container)
-      }
     var store: ObjectStoreConfiguration = ObjectStoreConfiguration(
-      location: location,
+      location: .init(place),
       credentials: key.map { .key(id: $0.id, secret: $0.secret) } ?? credentials(for: place.driver, role: role))
     (store.addressing, store.trustedCertificatesPath) = (addressing, trustedCertificatesPath)
     store.usesProxyVariables = usesProxyVariables

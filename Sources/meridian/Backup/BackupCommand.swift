@@ -10,6 +10,7 @@ struct BackupCommand: AsyncParsableCommand {
       Example: meridian backup enable acme/orders --to s3://vault/orders --key-file /etc/meridian/backup.key
       """,
     subcommands: [
-      BackupCreateKeyCommand.self, BackupListCommand.self, BackupVerifyCommand.self, BackupExpireCommand.self,
+      BackupCreateKeyCommand.self, BackupEnableCommand.self, BackupStatusCommand.self, BackupListCommand.self,
+      BackupVerifyCommand.self, BackupExpireCommand.self, BackupDisableCommand.self,
     ])
 }

@@ -44,7 +44,7 @@ package struct MetricGroup: Encodable, Sendable {
     subscriptions,
     consumers, transactionCoordinators, topicTransactions,
     brokerTotals,
-    brokerRequests, offload, ownership,
+    brokerRequests, offload, backups, ownership,
     process,
     proxy, ledgerClient, autoRecovery, bookieRequests, journal, bookieStorage, garbageCollection, bookieHealth,
   ]

@@ -8,6 +8,8 @@ struct PackIndex: Codable, Equatable, Sendable {
   @Defaulted var runs: [SavedRun] = []
   @Defaulted var states: [SavedTopicState] = []
   @Defaulted var metadata: [SavedMetadata] = []
+  /// Set in the last pack of a copy of all metadata. From this time on, the records with an earlier time are void.
+  var metadataScanMs: Int64?
 }
 
 /// One topic or partition, from its creation to its deletion.

@@ -41,6 +41,8 @@ struct PackBuilder: Sendable {
     size += Self.recordSize + Self.size(of: metadata.schemas)
   }
 
+  mutating func endMetadataScan(ofMs timeMs: Int64) { index.metadataScanMs = timeMs }
+
   func sealed(with cipher: ObjectCipher) throws -> (object: ByteBuffer, index: BlockLocation) {
     var object = ByteBuffer(capacity: ObjectCipher.headerSize + size)
     object.writeBytes(cipher.header)

@@ -1,0 +1,138 @@
+import Broker
+import Catalog
+import EventLoops
+import Telemetry
+
+/// Runs the rounds of one series on the leader. One task uses it.
+final class SeriesWriter {
+  enum Pace {
+    case regular
+    /// Brokers have more to save.
+    case atOnce
+    /// The window is closed, or has not advanced.
+    case soon
+  }
+
+  let series: String
+  private let namespace: NamespaceName
+  private let site: BackupSite
+  private let journal: MetadataJournal
+  private var survey: RoundSurvey
+  private var horizon: TransactionHorizon = .init(now: .now())
+  /// What the last manifest of this writer has.
+  private var written: (name: ManifestName, policies: NamespacePolicies, keepMs: Int64)?
+  private var deletedAtMs: Int64?
+
+  init(_ series: String, of namespace: NamespaceName, at site: BackupSite) {
+    (self.series, self.namespace, self.site, survey) = (series, namespace, site, RoundSurvey(site))
+    journal = MetadataJournal(
+      of: namespace, policies: site.broker.policies, timeout: site.settings.captureTimeout, on: site.loop)
+  }
+
+  deinit { journal.stop() }
+
+  /// Runs the round that follows `record`.
+  func run(after record: SeriesRecord, isDemanded: Bool) async throws -> Pace {
+    if let written, written.name != record.head {
+      // Another leader has added to the series.
+      (self.written, horizon) = (nil, TransactionHorizon(now: .now()))
+      journal.didRecord()
+      journal.rescan()
+    }
+    let (started, startedAtMs): (NIODeadline, Int64) = (.now(), WallClock.nowMs())
+    guard let policies = try await site.registry.storedPolicies(of: namespace), let policy = policies.backup,
+      policy.series == series
+    else { throw SeriesRegistry.Superseded() }
+    if policies.isBeingDeleted == true { deletedAtMs = deletedAtMs ?? startedAtMs }
+    if let refusal = site.residencyRefusal(of: policy, policies, in: namespace) { throw BackupError(.invalid, refusal) }
+    let store: SeriesStore = try await site.open(policy)
+    let chain = ChainGuard(namespace: namespace, store: store, site: site)
+    let record: SeriesRecord = try await chain.checkHead(of: record)
+    let (round, hasMetadata): (RoundOutcome, Bool) = await gather(record, into: store, startedAtMs: startedAtMs)
+    if record.progress.isAhead(of: round.clocksMs) { try await chain.leave(record, because: "a clock was set back") }
+
+    let notes: [DeletionNote] = try await site.capture.deletions(in: namespace)
+    var manifest: Manifest = draft(after: record, policies, keepMs: policy.keepMs, notes: notes)
+    var nextHorizon: TransactionHorizon = horizon
+    let context = SeriesProgress.Context(
+      keepMs: policy.keepMs, idleMs: site.settings.idleMs,
+      restorableThroughMs: nextHorizon.advance(by: round, started: started, finished: .now()),
+      hasChanges: !manifest.deletions.isEmpty || manifest.policies != written?.policies
+        || policy.keepMs != written?.keepMs, isDemanded: isDemanded, damagedThrough: record.damage?.manifest)
+    var next: (name: ManifestName, progress: SeriesProgress)?
+    if let progress = record.progress.following(round, context) {
+      (manifest.packs, manifest.coverage) = (round.packs, progress.coverage)
+      // If the outcome of the compare-and-set stays unknown, the transactions of this round may be in the series.
+      if round.hasTransactions { horizon = TransactionHorizon(now: .now()) }
+      let name: ManifestName = try await chain.write(manifest, after: record)
+      next = (name, progress)
+    }
+    let progress: SeriesProgress = try await commit(round, next, after: record).progress
+    horizon = nextHorizon
+    if let next, let policies = manifest.policies { written = (next.name, policies, policy.keepMs) }
+    if hasMetadata { journal.didRecord() }
+    await survey.commit(namespace)
+    try await site.capture.forget(notes)
+    if round.hasMore { return .atOnce }
+    return progress.isOpen && progress.baseStartedAtMs == nil && round.coveredThroughMs != nil ? .regular : .soon
+  }
+
+  private func gather(_ record: SeriesRecord, into store: SeriesStore, startedAtMs: Int64)
+    async -> (round: RoundOutcome, hasMetadata: Bool)
+  {
+    var (metadata, failure): ([PackReference], String?) = ([], nil)
+    do { metadata = try await journal.save(into: store, base: record.progress.base) } catch { failure = "\(error)" }
+    let order = CaptureOrder(
+      namespace: namespace, series: series, round: Chance.number(in: 1...UInt64(1) << 53), base: record.progress.base,
+      isBaseRunning: record.progress.baseStartedAtMs != nil)
+    let asked: NIODeadline = .now()
+    let answers: [BackupAnswer] = await survey.collect(order, in: store)
+    var round = RoundOutcome(
+      answers.compactMap(\.report), failures: answers.compactMap(\.failure), startedAtMs: startedAtMs,
+      durationMs: (NIODeadline.now() - asked).nanoseconds / 1_000_000)
+    round.packs = metadata + round.packs
+    round.skipReason = round.skipReason ?? record.skipReason
+    if let failure { round.holdBack(because: "failed to save the metadata: \(failure)") }
+    return (round, failure == nil)
+  }
+
+  private func draft(after record: SeriesRecord, _ policies: NamespacePolicies, keepMs: Int64, notes: [DeletionNote])
+    -> Manifest
+  {
+    let identity = SeriesIdentity(
+      id: series, namespace: namespace, region: site.broker.policies.localCluster,
+      incarnation: site.broker.configuration.incarnation)
+    var manifest = Manifest(
+      series: identity, number: record.progress.number + 1, previous: record.head, writtenAtMs: WallClock.nowMs(),
+      keepMs: keepMs)
+    var saved: NamespacePolicies = policies
+    // An offload policy can contain credentials.
+    (saved.offloadPolicies, saved.backup, saved.policySync, saved.clientMove) = (nil, nil, nil, nil)
+    saved.residencyDeny = site.broker.policies.cachedLimits(for: namespace).denied.union(saved.residencyDeny).sorted()
+    manifest.policies = saved
+    manifest.deletions = notes.map { SavedDeletion(topic: SavedTopicID(name: $0.topic, id: $0.id), atMs: $0.atMs) }
+    if let deletedAtMs, written?.policies.isBeingDeleted != true {
+      manifest.deletions.append(SavedDeletion(topic: nil, atMs: deletedAtMs))
+    }
+    manifest.inboundLagMs = site.inboundLagMs.withLockedValue { $0 }?(namespace) ?? [:]
+    return manifest
+  }
+
+  /// The compare-and-set that makes the manifest part of the series.
+  private func commit(
+    _ round: RoundOutcome, _ next: (name: ManifestName, progress: SeriesProgress)?, after before: SeriesRecord
+  ) async throws -> SeriesRecord {
+    try await site.registry.update(namespace, series: series) { record in
+      guard record.head == before.head else { throw SeriesRegistry.Superseded() }
+      if let next {
+        (record.head, record.progress, record.attempts) = (next.name, next.progress, 0)
+        record.expire(before: record.firstKept)
+        if before.skipReason != nil { record.skipReason = nil }
+      } else if record.progress.isSettled {
+        record.unchangedThroughMs = round.coveredThroughMs ?? record.unchangedThroughMs
+      }
+      (record.roundAtMs, record.backlogBytes) = (WallClock.nowMs(), round.backlogBytes)
+      record.problem = round.obstacle
+    }
+  }
+}
