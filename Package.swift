@@ -195,10 +195,9 @@ let targets: [Target] = [
     "Backup",
     [
       "Access", "AdminAPI", "AdminClient", "Broker", "COpenSSL", "Catalog", "Checksums", "Compaction", "Compression",
-      "Failover", "HTTP", "Inputs", "JSONCoding", "Ledgers", "LogModel", "MeshOperations", "MetadataStore",
-      "ObjectStore",
-      "Ownership", "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics",
-      "Transactions", "Transport", "Verification",
+      "Failover", "HTTP", "Inputs", "JSONCoding", "Ledgers", "LogModel", "MeshHealth", "MeshOperations",
+      "MetadataStore", "ObjectStore", "Ownership", "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
+      "TopicLog", "Topics", "Transactions", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 12
@@ -300,7 +299,10 @@ let targets: [Target] = [
   tests("ObjectStore", ["HTTP", "Transport"] + ground),
   tests(
     "Backup",
-    ["Catalog", "JSONCoding", "LogModel", "MeshOperations", "ObjectStore", "PulsarWire", "Statistics", "Verification"]
+    [
+      "Access", "Catalog", "JSONCoding", "LogModel", "MeshOperations", "ObjectStore", "PulsarWire", "Schemas",
+      "Statistics", "Subscriptions", "Transactions", "Verification",
+    ]
       + ground),
   tests("Offload", ["Checksums", "Ledgers", "ObjectStore", "TopicLog"] + ground),
   tests(

@@ -111,7 +111,7 @@ package struct RestoreSite: Sendable {
     guard present.stage != .abandoning else {
       throw BrokerError(
         .conflict,
-        "A restore into \(namespace) is partly abandoned: run `meridian backup restore --abandon --into \(namespace)`")
+        "A restore into \(namespace) is partly abandoned: run `meridian backup abandon-restore \(namespace)`")
     }
     guard (present.id, present.atMs) == (order.id, order.atMs), present.topics == order.topics else {
       throw BrokerError(

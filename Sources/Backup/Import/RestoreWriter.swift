@@ -152,7 +152,7 @@ package final class RestoreWriter: @unchecked Sendable {
       throw BrokerError(
         .conflict,
         "The \(answer.digest?.entries ?? 0) entries of \(name) differ from the \(expected.entries) in the backup, so it "
-          + "stays closed: run `meridian backup restore --abandon --into \(target.namespace)`, and restore again")
+          + "stays closed: run `meridian backup abandon-restore \(target.namespace)`, and restore again")
     }
   }
 }

@@ -31,7 +31,7 @@ package struct RestoreOrder: Codable, Hashable, Sendable {
   package func holds(_ topic: TopicName) -> Bool { stage != .reserving && covers(topic) }
 
   package static func advice(in namespace: NamespaceName) -> String {
-    "repeat its command to finish it, or run `meridian backup restore --abandon --into \(namespace)`"
+    "repeat its command to finish it, or run `meridian backup abandon-restore \(namespace)`"
   }
 
   /// Clients retry after this error.

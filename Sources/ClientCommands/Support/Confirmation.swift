@@ -2,11 +2,13 @@ import Commands
 import Glibc
 
 /// A word that has to be given, or typed, before something is done that cannot be taken back.
-struct Confirmation: ParsableArguments {
+package struct Confirmation: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Text that you would type at the confirmation prompt. With this option, no prompt is shown.", valueName: "word"))
   var confirm: String?
+
+  package init() {}
 
   /// Returns if the operator means it: `--confirm` has the word, or it is typed on the terminal.
   /// - Parameters:
@@ -24,7 +26,7 @@ struct Confirmation: ParsableArguments {
 
   /// Returns if the word is typed on the terminal.
   /// - Parameter flag: what does it without asking.
-  static func ask(for word: String, _ consequence: String, or flag: String) throws {
+  package static func ask(for word: String, _ consequence: String, or flag: String) throws {
     guard isatty(STDIN_FILENO) == 1 else {
       throw CommandFailure("\(consequence); to confirm, add \(flag)")
     }

@@ -2,7 +2,7 @@ import EventLoops
 import Glibc
 
 /// Ends a client's command within a second of Ctrl-C or SIGTERM, whatever it waits for, and says what it has done.
-final class LastWord: Sendable {
+package final class LastWord: Sendable {
   private struct State {
     /// nil: the command says it by itself.
     var text: (@Sendable () -> String)?
@@ -19,7 +19,7 @@ final class LastWord: Sendable {
   /// - Parameters:
   ///   - grace: time in which the command may end by itself.
   ///   - text: what it has done so far; asked on any thread.
-  init(grace: TimeAmount = .milliseconds(600), _ text: @escaping @Sendable () -> String) {
+  package init(grace: TimeAmount = .milliseconds(600), _ text: @escaping @Sendable () -> String) {
     state = NIOLockedValueBox(State(text: text))
     loop = MultiThreadedEventLoopGroup.singleton.next()
     Signals.listen(to: [SIGINT, SIGTERM], on: loop) { [self] signal in
@@ -43,7 +43,7 @@ final class LastWord: Sendable {
   }
 
   /// The command has come to its end, and says by itself what it has done.
-  func leaveToCommand() {
+  package func leaveToCommand() {
     let isSaid = state.withLockedValue { state in
       state.text = nil
       return state.isSaid

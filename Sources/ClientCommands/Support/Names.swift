@@ -2,11 +2,11 @@ import Commands
 import Inputs
 
 /// `tenant/namespace` on the command line.
-struct NamespaceArgument: InputArgument {
+package struct NamespaceArgument: InputArgument {
   let tenant: String
   let namespace: String
 
-  init(reading argument: String) throws(InputError) {
+  package init(reading argument: String) throws(InputError) {
     try argument.checkVisible("namespace", write: "tenant/namespace")
     let parts = argument.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     guard parts.count == 2, parts.allSatisfy({ !$0.isEmpty }) else {
@@ -17,7 +17,7 @@ struct NamespaceArgument: InputArgument {
   }
 
   var path: String { "\(AdminSession.escape(tenant))/\(AdminSession.escape(namespace))" }
-  var name: String { "\(tenant)/\(namespace)" }
+  package var name: String { "\(tenant)/\(namespace)" }
 }
 
 /// A topic on the command line: `persistent://tenant/namespace/topic`, `tenant/namespace/topic` or `topic`.

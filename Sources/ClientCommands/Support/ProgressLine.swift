@@ -32,7 +32,8 @@ package enum ProgressLine {
   private static let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
   /// Whether standard error is a terminal that can redraw a line.
-  static let isAvailable: Bool = isatty(STDERR_FILENO) == 1 && getenv("TERM").map { String(cString: $0) } != "dumb"
+  package static let isAvailable: Bool =
+    isatty(STDERR_FILENO) == 1 && getenv("TERM").map { String(cString: $0) } != "dumb"
 
   /// Shows `label` until ``end()``.
   /// - Parameter json: whether the command prints JSON. Nothing is shown then.

@@ -2,11 +2,11 @@ import Commands
 import Inputs
 
 /// A moment on the command line, as `2026-01-31T12:00:00Z` or with an offset and a fraction.
-struct TimeArgument: InputArgument {
+package struct TimeArgument: InputArgument {
   /// Milliseconds since 1970.
-  let ms: Int64
+  package let ms: Int64
 
-  init(reading argument: String) throws(InputError) { ms = try TimeText.read(argument) }
+  package init(reading argument: String) throws(InputError) { ms = try TimeText.read(argument) }
 }
 
 /// Which kind of topics a command is about.

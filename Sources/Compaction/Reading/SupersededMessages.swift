@@ -5,7 +5,7 @@ import TopicLog
 ///
 /// It first takes the *candidates* of the range, and then the messages that may supersede them. Only the candidates' keys take
 /// memory, however many keys the topic has.
-struct SupersededMessages: Sendable {
+package struct SupersededMessages: Sendable {
   private let order: CompactionOrder
   private let onlyLate: Bool
   /// Maps a key to its index in `winners`.
@@ -16,14 +16,14 @@ struct SupersededMessages: Sendable {
   private(set) var lowestEpoch: Int32 = .max
 
   /// - Parameter onlyLate: whether only late messages are candidates.
-  init(from first: Position, _ order: CompactionOrder, onlyLate: Bool) {
+  package init(from first: Position, _ order: CompactionOrder, onlyLate: Bool) {
     (self.order, self.onlyLate, range) = (order, onlyLate, first...first)
   }
 
   var keyCount: Int { winners.count }
 
   /// Extends the range over the next entries.
-  mutating func addCandidates(_ entries: LogEntries) {
+  package mutating func addCandidates(_ entries: LogEntries) {
     for entry in entries {
       range = range.lowerBound...entry.position
       let precedence: Precedence = Precedence(entry, order)
@@ -39,7 +39,7 @@ struct SupersededMessages: Sendable {
   }
 
   /// Takes entries in the order of the log.
-  mutating func addRivals(_ entries: LogEntries) {
+  package mutating func addRivals(_ entries: LogEntries) {
     for entry in entries {
       let precedence: Precedence = Precedence(entry, order)
       guard precedence.epoch > lowestEpoch else { continue }
@@ -51,7 +51,7 @@ struct SupersededMessages: Sendable {
   }
 
   /// The entries that lie in the range, without their superseded messages. An entry that has no others becomes a marker.
-  func filter(_ entries: LogEntries) throws -> LogEntries {
+  package func filter(_ entries: LogEntries) throws -> LogEntries {
     try LogEntries(
       entries.prefix { range.contains($0.position) }.map { entry in
         guard !onlyLate || Precedence(entry, order).isLate else { return entry }

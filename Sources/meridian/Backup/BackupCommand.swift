@@ -11,6 +11,7 @@ struct BackupCommand: AsyncParsableCommand {
       """,
     subcommands: [
       BackupCreateKeyCommand.self, BackupEnableCommand.self, BackupStatusCommand.self, BackupListCommand.self,
-      BackupVerifyCommand.self, BackupExpireCommand.self, BackupDisableCommand.self,
+      BackupVerifyCommand.self, BackupRestoreCommand.self, BackupAbandonCommand.self, BackupExpireCommand.self,
+      BackupDisableCommand.self,
     ])
 }

@@ -1,0 +1,26 @@
+import Access
+import Catalog
+import Compaction
+import PulsarWire
+
+/// What is to be restored from a series, and for which region.
+struct CutScope: Sendable {
+  let source: OriginKey
+  let base: SavedBase
+  let atMs: Int64
+  let targetRegion: String
+  var sinceMs: Int64?
+  /// Without partition suffixes. Empty for all topics.
+  var topics: Set<TopicName> = []
+  var order: CompactionOrder = .log
+
+  func includes(_ topic: TopicName) -> Bool {
+    !topic.isSystemTopic && (topics.isEmpty || topics.contains(topic.partitionedTopic))
+  }
+
+  /// Whether a message's own region list keeps it out of the target. It may return to a region that has stored it.
+  func excludesTarget(_ header: EntryHeader, _ metadata: MessageMetadataView) -> Bool {
+    guard targetRegion != source.region, metadata.replicateTo?.contains(targetRegion) == false else { return false }
+    return targetRegion != header.brokerEntryMetadata?.origin?.region ?? metadata.replicatedFrom
+  }
+}

@@ -1,0 +1,102 @@
+import Catalog
+
+/// Reads the manifests and indexes of a series, and keeps what applies at one time. Its size depends only on the topics.
+struct SeriesSurvey: Sendable {
+  private struct Record {
+    let metadata: SavedMetadata
+    let manifest: Int64
+  }
+
+  let scope: CutScope
+  private(set) var logs: [SavedTopicID: LogSurvey] = [:]
+  /// When a topic or partition of each name was last deleted, up to the time.
+  private(set) var deletedLogs: [TopicName: Int64] = [:]
+  /// Of the namespace, if that was up to the time.
+  private(set) var deletedAtMs: Int64?
+  private(set) var policies: NamespacePolicies?
+  private(set) var inboundLagMs: [String: Int64] = [:]
+  private(set) var hasTransactions: Bool = false
+  private(set) var hasSpecialEntries: Bool = false
+  private var deleted: Set<SavedTopicID> = []
+  private var earlier: [TopicName: Record] = [:]
+  private var later: [TopicName: Record] = [:]
+
+  init(_ scope: CutScope) { self.scope = scope }
+
+  mutating func add(_ manifest: Manifest) {
+    if isEarlier(manifest) { (policies, inboundLagMs) = (manifest.policies ?? policies, manifest.inboundLagMs) }
+    for deletion in manifest.deletions where deletion.atMs <= scope.atMs || isPast(manifest) {
+      guard let topic: SavedTopicID = deletion.topic else {
+        deletedAtMs = deletion.atMs
+        continue
+      }
+      deleted.insert(topic)
+      deletedLogs[topic.name] = max(deletion.atMs, deletedLogs[topic.name] ?? .min)
+    }
+  }
+
+  mutating func add(_ index: PackIndex, of manifest: Manifest) {
+    let place = RoundPlace(
+      manifest: manifest.number, isDuringBase: manifest.number <= scope.base.lastManifest, isPast: isPast(manifest))
+    let empty = LogSurvey(atMs: scope.atMs)
+    for state in index.states { logs[state.topic, default: empty].add(state, at: place) }
+    for run in index.runs {
+      logs[run.topic, default: empty].add(run, at: place)
+      if run.hasTransactions { hasTransactions = true }
+      if run.hasSpecialEntries { hasSpecialEntries = true }
+    }
+    for metadata in index.metadata where scope.includes(metadata.topic) {
+      let record = Record(metadata: metadata, manifest: manifest.number)
+      if metadata.atMs > scope.atMs, !place.isPast, !place.isDuringBase {
+        later[metadata.topic] = later[metadata.topic] ?? record
+      } else if earlier[metadata.topic]?.manifest ?? 0 <= manifest.number {
+        earlier[metadata.topic] = record
+      }
+    }
+    if let scanMs = index.metadataScanMs, scanMs <= scope.atMs {
+      // A scan takes time, so a record can have been confirmed after the time that is restored.
+      earlier = earlier.filter { $0.value.metadata.atMs >= scanMs || later[$0.key] != nil }
+    }
+  }
+
+  /// The log that each name had at the time.
+  /// - Parameter extended: logs that restored transactions need, even if they were created later.
+  func existingLogs(extended: Set<SavedTopicID>) -> [TopicName: SavedTopicID] {
+    func rank(_ id: SavedTopicID) -> (Int, Int64, Int64) {
+      (logs[id]?.wasCreated == true ? 1 : 0, logs[id]?.state?.createdAtMs ?? 0, id.id)
+    }
+    let existing: [SavedTopicID] = logs.keys.filter {
+      scope.includes($0.name) && !deleted.contains($0) && (logs[$0]?.wasCreated == true || extended.contains($0))
+    }
+    return Dictionary(existing.map { ($0.name, $0) }) { rank($0) > rank($1) ? $0 : $1 }
+  }
+
+  var catalogNames: Set<TopicName> { Set(earlier.keys) }
+
+  /// A round saves only a name's last change, so a topic that was created again may have no record before the next one.
+  func catalog(of name: TopicName) -> (metadata: SavedMetadata?, next: SavedMetadata?, schemas: SchemaSurvey) {
+    var (record, schemas): (Record?, SchemaSurvey) = (earlier[name], SchemaSurvey())
+    if let next: Record = later[name] {
+      schemas.add(next.metadata.schemas, of: next.manifest, isEarlier: false)
+      if record?.metadata.atMs ?? .max < deletedLogs[name] ?? deletedLogs[name.partition(0)] ?? .min { record = nil }
+    }
+    // A deletion removes the schemas before the topic.
+    if let record, !record.metadata.schemas.isEmpty {
+      schemas.add(record.metadata.schemas, of: record.manifest, isEarlier: true)
+    }
+    return (record?.metadata, later[name]?.metadata, schemas)
+  }
+
+  private func isPast(_ manifest: Manifest) -> Bool { manifest.writtenAtMs <= scope.atMs - LogSurvey.skewMs }
+
+  /// A manifest is written just after the time that it covers, and describes that time.
+  private func isEarlier(_ manifest: Manifest) -> Bool {
+    if manifest.writtenAtMs <= scope.atMs || manifest.number <= scope.base.lastManifest { return true }
+    return manifest.coverage.coveredThroughMs == scope.atMs && manifest.writtenAtMs <= scope.atMs + LogSurvey.skewMs
+  }
+}
+
+extension SavedRun {
+  /// Whether a restore may have to leave out one of its messages.
+  var hasSpecialEntries: Bool { hasChunks || hasLate || hasReplicateTo }
+}

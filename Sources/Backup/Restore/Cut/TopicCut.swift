@@ -1,0 +1,54 @@
+import Bytes
+import Catalog
+
+/// A topic or a partitioned topic as it was at the time of a cut.
+struct TopicCut: Sendable {
+  let name: TopicName
+  /// 0 for a topic without partitions.
+  let partitions: Int
+  let properties: NameMap<String>
+  let policies: TopicPolicies?
+  let schemas: [SavedSchema]
+
+  /// Nil if the name had no topic.
+  fileprivate init?(_ name: TopicName, logs ids: [SavedTopicID], in cut: RestoreCut) throws {
+    let logs: [LogCut] = ids.compactMap { cut.logs[$0] }
+    var (metadata, next, known) = cut.survey.catalog(of: name)
+    let needed: Int = ids.compactMap(\.name.partition).max().map { $0 + 1 } ?? 0
+    if needed > metadata?.partitions ?? 0, next?.partitions != nil { metadata = next }
+    for log in logs { known.formUnion(log.survey.schemas) }
+    schemas = known.schemas(at: cut.survey.scope.atMs, used: logs.reduce([]) { $0.union($1.usedSchemas) })
+    let isWhole: Bool = ids.contains { $0.name.partition == nil }
+    guard !isWhole || needed == 0 else {
+      throw BackupError(.invalid, "the backup has \(name) both with and without partitions: restore another time")
+    }
+    (self.name, policies) = (name, metadata?.policies?.effective)
+    partitions = isWhole ? 0 : max(needed, metadata?.partitions ?? 0)
+    properties = (isWhole ? logs.first?.survey.state?.properties : metadata?.properties) ?? [:]
+    // A schema can be uploaded before its topic is used, and can outlive it.
+    guard isWhole || partitions > 0 || !schemas.isEmpty && cut.deletionTime(of: name) == nil else { return nil }
+  }
+}
+
+extension RestoreCut {
+  /// By name. The cut must be decided.
+  func topics() throws -> [TopicCut] {
+    let ids: [TopicName: [SavedTopicID]] = Dictionary(grouping: logs.keys.sorted(), by: \.name.partitionedTopic)
+    return try survey.catalogNames.filter { $0.partition == nil }.union(ids.keys).sorted().compactMap {
+      try TopicCut($0, logs: ids[$0] ?? [], in: self)
+    }
+  }
+
+  fileprivate func deletionTime(of name: TopicName) -> Int64? {
+    survey.deletedLogs[name] ?? survey.deletedLogs[name.partition(0)]
+  }
+
+  /// When each topic that is not restored was deleted. For a partitioned topic, it is its first deleted partition.
+  var deletedTopics: [TopicName: Int64] {
+    let restored: Set<TopicName> = Set(logs.keys.map(\.name))
+    let gone: [TopicName: Int64] = survey.deletedLogs.filter {
+      survey.scope.includes($0.key) && !restored.contains($0.key)
+    }
+    return Dictionary(gone.map { ($0.key.partitionedTopic, $0.value) }, uniquingKeysWith: min)
+  }
+}

@@ -1,0 +1,125 @@
+import Access
+import Bytes
+import LogModel
+import PulsarWire
+import Subscriptions
+import Transactions
+
+struct SavedIntent: Sendable {
+  let topic: SavedTopicID
+  let position: Position
+  let storedAtMs: Int64
+  let isLocal: Bool
+  let subscription: Name
+  let body: IntentBody
+
+  fileprivate init(_ header: EntryHeader, at position: Position, of topic: SavedTopicID) throws {
+    guard
+      case .intent(let intent)? = TransactionRecord(
+        decoding: header.payload, markerType: TransactionMarkerType.intent.rawValue),
+      let body = try? IntentBody(decoding: intent.body)
+    else {
+      throw BackupError(.unsupported, "failed to read a transaction's acknowledgements at \(position) of \(topic.name)")
+    }
+    (self.topic, self.position, subscription, self.body) = (topic, position, intent.subscription, body)
+    storedAtMs = header.brokerEntryMetadata?.brokerTimestampMs ?? 0
+    isLocal = header.brokerEntryMetadata?.origin == nil
+  }
+}
+
+/// Decides which transactions are restored: those with a commit marker within the cut, and those whose messages they have
+/// acknowledged.
+///
+/// A backup has only committed messages, so a transaction that lies wholly within the cut needs neither a decision nor
+/// memory. The entries after the cut are therefore added first, to learn which transactions do.
+struct TransactionCut: Sendable {
+  private struct Message {
+    let topic: SavedTopicID
+    let position: Position
+    let origin: AcknowledgedMessages.Origin
+  }
+
+  private struct Candidate {
+    var isRestored: Bool = false
+    var messages: [Message] = []
+    var intents: [SavedIntent] = []
+  }
+
+  private struct Part: Hashable {
+    let id: TransactionID
+    let topic: SavedTopicID
+  }
+
+  private let local: OriginKey
+  private var candidates: [TransactionID: Candidate] = [:]
+  /// Intents of other transactions, until their marker. An aborted transaction's intents get none.
+  private var waiting: [Part: [SavedIntent]] = [:]
+  private var claimed: [SavedTopicID: AcknowledgedMessages] = [:]
+  /// The topics in which entries after the cut may be restored.
+  private(set) var extended: Set<SavedTopicID> = []
+
+  init(local: OriginKey) { self.local = local }
+
+  /// Returns the intents that the entry commits.
+  mutating func add(_ entry: LogEntry, of run: SavedRun, isWithinCut: Bool, isNeeded: (SavedIntent) -> Bool) throws
+    -> [SavedIntent]
+  {
+    guard let stamp = entry.payload.withUnsafeReadableBytes(TransactionStamp.init) else { return [] }
+    let id: TransactionID = stamp.id
+    if !isWithinCut, candidates[id] == nil { candidates[id] = Candidate() }
+    guard stamp.isRecord else {
+      // A compacted view has no markers.
+      if run.isView, isWithinCut { candidates[id]?.isRestored = true }
+      guard candidates[id] != nil else { return [] }
+      let message = Message(topic: run.topic, position: entry.position, origin: .init(of: entry, local: local))
+      candidates[id]?.messages.append(message)
+      return []
+    }
+    let header: EntryHeader = try .parse(entry.payload)
+    switch try MessageMetadataView(header.metadata).markerType.flatMap(TransactionMarkerType.init) {
+    case .commit where isWithinCut:
+      candidates[id]?.isRestored = true
+      return waiting.removeValue(forKey: Part(id: id, topic: run.topic)) ?? []
+    case .intent:
+      let intent = try SavedIntent(header, at: entry.position, of: run.topic)
+      if candidates[id] != nil {
+        candidates[id]?.intents.append(intent)
+      } else if isNeeded(intent) {
+        waiting[Part(id: id, topic: run.topic), default: []].append(intent)
+      }
+    default: break
+    }
+    return []
+  }
+
+  /// Call it after the last entry. Returns the remaining intents that take effect.
+  mutating func decide() -> [SavedIntent] {
+    var intents: [SavedIntent] = []
+    var added: [TransactionID: Candidate] = candidates.filter(\.value.isRestored)
+    while !added.isEmpty {
+      for (id, candidate) in added {
+        candidates[id] = Candidate(isRestored: true)
+        extended.formUnion(candidate.messages.map(\.topic) + candidate.intents.map(\.topic))
+        for intent in candidate.intents {
+          claimed[intent.topic, default: .init()].insert(intent.body, isLocal: intent.isLocal)
+        }
+        intents += candidate.intents
+      }
+      added = candidates.filter { $0.value.messages.contains(where: isClaimed) }
+    }
+    (candidates, waiting) = (candidates.mapValues { Candidate(isRestored: $0.isRestored) }, [:])
+    return intents
+  }
+
+  func restores(_ entry: LogEntry, of topic: SavedTopicID, isWithinCut: Bool) -> Bool {
+    if let stamp = entry.payload.withUnsafeReadableBytes(TransactionStamp.init) {
+      return candidates[stamp.id]?.isRestored ?? isWithinCut
+    }
+    return isWithinCut
+      || isClaimed(Message(topic: topic, position: entry.position, origin: .init(of: entry, local: local)))
+  }
+
+  private func isClaimed(_ message: Message) -> Bool {
+    claimed[message.topic]?.extent(at: message.position, messages: .max) { message.origin } ?? .nothing != .nothing
+  }
+}

@@ -1,0 +1,113 @@
+import Access
+import AdminClient
+import Catalog
+import EventLoops
+import LogModel
+import MeshOperations
+
+package enum RestoreProgress: Sendable {
+  case creating
+  /// The bytes that were copied or found unnecessary, of about ``RestorePlan/bytes``.
+  case copying(bytes: Int64)
+  case comparing(done: Int, of: Int)
+}
+
+package struct RestoreResult: Sendable {
+  package let atMs: Int64
+  package let topics: Int
+  package fileprivate(set) var entries: Int64 = 0
+  package fileprivate(set) var messages: Int64 = 0
+  package fileprivate(set) var bytes: Int64 = 0
+}
+
+/// Restores a namespace or some of its topics to a time. It reads the bucket itself, so the region needs no key.
+package struct RestoreOperation: MeshOperation {
+  /// How long a request is repeated while the region is unavailable.
+  package var retryTime: TimeAmount = .seconds(120)
+  private let request: RestoreRequest
+  private let bucket: BackupBucket
+  private let client: AdminClient
+  private let loop: any EventLoop
+
+  package init(_ request: RestoreRequest, from bucket: BackupBucket, to client: AdminClient, on loop: any EventLoop) {
+    (self.request, self.bucket, self.client, self.loop) = (request, bucket, client, loop)
+  }
+
+  package func plan() async throws -> RestorePlan {
+    let series: SeriesReader = try await request.chooseSeries(in: bucket)
+    let region = try await RestoreRegion(client, namespace: request.into ?? series.head.series.namespace)
+    try region.requireAllowed(denied: series.head.policies?.residencyDeny ?? [])
+    guard !request.withGrants || region.existing == nil else {
+      throw BackupError(.invalid, "--with-grants needs a new namespace, but \(region.namespace) already exists")
+    }
+    let reader = CutReader(series: series, scope: try scope(of: series, in: region), loop: loop)
+    let cut: RestoreCut = try await reader.decide()
+    let plan = try RestorePlan(request, of: cut, from: reader, to: region)
+    try await RestoreTarget(client, namespace: region.namespace).check(plan.order)
+    return plan
+  }
+
+  package func run(_ plan: RestorePlan, progress: @escaping @Sendable (RestoreProgress) -> Void) async throws
+    -> RestoreResult
+  {
+    let target = RestoreTarget(client, namespace: plan.namespace, retryTime: retryTime)
+    progress(.creating)
+    try await target.begin(plan.order, policies: plan.namespacePolicies)
+    let writer = RestoreWriter(target, order: plan.order, on: loop)
+    try await writer.create(plan.topics)
+    let copied: [SavedTopicID: LogNumbering] = try await copy(plan, with: writer, progress)
+    try await finish(plan, copied, with: writer, progress)
+    try await writer.open()
+    return copied.values.reduce(into: RestoreResult(atMs: plan.atMs, topics: plan.topics.count)) {
+      ($0.entries, $0.messages, $0.bytes) = ($0.entries + $1.entries, $0.messages + $1.messages, $0.bytes + $1.bytes)
+    }
+  }
+
+  private func scope(of series: SeriesReader, in region: RestoreRegion) throws -> CutScope {
+    let identity: SeriesIdentity = series.head.series
+    let endMs: Int64? = request.isPartial ? series.head.writtenAtMs : series.coverage.windows.last?.throughMs
+    guard let atMs: Int64 = request.atMs ?? region.unfinished?.atMs ?? endMs else {
+      throw BackupError(.invalid, "series \(identity.id) has no window yet: its first base is not complete")
+    }
+    return try CutScope(
+      source: OriginKey(region: identity.region, incarnation: identity.incarnation),
+      base: request.chooseBase(for: atMs, in: series.coverage), atMs: atMs, targetRegion: region.name,
+      sinceMs: request.sinceMs, topics: request.topicNames(in: identity.namespace), order: region.compactionOrder)
+  }
+
+  private func copy(_ plan: RestorePlan, with writer: RestoreWriter, _ progress: (RestoreProgress) -> Void) async throws
+    -> [SavedTopicID: LogNumbering]
+  {
+    let (cut, scope): (RestoreCut, CutScope) = (plan.cut, plan.reader.scope)
+    var logs: [SavedTopicID: LogNumbering] = cut.logs.mapValues { LogNumbering($0, source: scope.source) }
+    var bytes: Int64 = 0
+    func isNeeded(_ run: SavedRun) -> Bool {
+      if cut.logs[run.topic]?.isBeforeStart(run) == true { bytes += Int64(run.bytes) }
+      return cut.needs(run)
+    }
+    try await plan.reader.forEachRun(from: scope.base.firstManifest, where: isNeeded) { run, entries in
+      let restored: LogEntries = try cut.restored(entries, of: run)
+      let log: RestoreWriter.Log = try writer.log(run.topic.name.moved(to: plan.namespace))
+      for entry in logs[run.topic]?.add(restored) ?? [] { try await writer.append(entry.payload, to: log) }
+      bytes += Int64(run.bytes)
+      progress(.copying(bytes: bytes))
+    }
+    return logs
+  }
+
+  private func finish(
+    _ plan: RestorePlan, _ copied: [SavedTopicID: LogNumbering], with writer: RestoreWriter,
+    _ progress: (RestoreProgress) -> Void
+  ) async throws {
+    let ids: [TopicName: SavedTopicID] = try Dictionary(
+      uniqueKeysWithValues: copied.keys.map { (try $0.name.moved(to: plan.namespace), $0) })
+    let names: [TopicName] = plan.topics.flatMap(\.logs)
+    for (done, name) in names.enumerated() {
+      progress(.comparing(done: done, of: names.count))
+      let survey: LogSurvey? = ids[name].flatMap { plan.cut.logs[$0]?.survey }
+      try await writer.finish(
+        writer.log(name), subscriptions: ids[name].flatMap { copied[$0]?.subscriptions } ?? [],
+        isCompacted: survey?.isCompacted == true, isTerminated: survey?.isTerminated == true)
+    }
+  }
+}

@@ -1,0 +1,145 @@
+import Bytes
+import Catalog
+import LogModel
+import PulsarWire
+import Schemas
+import TestSupport
+import Testing
+
+@testable import Backup
+
+@Suite(.oneCore) struct RestoreCutTests {
+  private func cursor(_ name: String, through index: Int, _ edit: (inout SavedSubscription) -> Void = { _ in })
+    -> SavedSubscription
+  {
+    var saved = SavedSubscription(name: name, markDelete: ScriptedLog.position(index))
+    edit(&saved)
+    return saved
+  }
+
+  private func schema(_ version: Int64, at timeMs: Int64) -> SavedSchema {
+    let definition = SchemaDefinition(type: .string, data: [], properties: [:])
+    return SavedSchema(SchemaRecord(version: version, schema: definition, timestampMs: timeMs, isDeleted: false))
+  }
+
+  @Test func aLogRunsFromItsTrimPositionToTheFirstLaterEntry() async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    try await series.endRound(at: 1000)
+    // A clock was an hour ahead for "b".
+    for (label, time) in [("a", 2000), ("b", 3_600_000), ("c", 4000)] { log.add(label, at: Int64(time)) }
+    series.save(&log, at: 10_000) { $0.trimmedThrough = ScriptedLog.position(0) }
+    try await series.endRound(at: 10_000)
+    for (label, time) in [("d", 20_000), ("e", 20_001), ("f", 19_999)] { log.add(label, at: Int64(time)) }
+    series.save(&log, at: 30_000) { $0.trimmedThrough = ScriptedLog.position(5) }
+    try await series.endRound(at: 30_000)
+    #expect(try await series.restore(at: 20_000).labels["t"] == ["b", "c", "d"])
+    #expect(try await series.restore(at: 30_000, since: 1000).labels["t"] == ["a", "b", "c", "d", "e", "f"])
+  }
+
+  @Test func cursorsAreOlderThanTheCutUnlessTheyWereRewound() async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    for index in 0..<9 { log.add("\(index)", at: 500) { $0.numMessagesInBatch = 3 } }
+    let holes = cursor("holes", through: 1) {
+      $0.acknowledged = [.init(first: ScriptedLog.position(6), last: ScriptedLog.position(7))]
+      $0.batches = [.init(position: ScriptedLog.position(3), remaining: [0b101])]
+    }
+    let table = cursor("table", through: 5) {
+      $0.properties[.compactedLedger, .compactedEntry] = ScriptedLog.position(2)
+    }
+    series.save(&log, at: 1000) {
+      $0.subscriptions = [holes, table, cursor("gone", through: 0), cursor("rewound", through: 8)]
+    }
+    try await series.endRound(at: 1000)
+    let new = cursor("new", through: 8) { ($0.createdAtMs, $0.createdAfter) = (9000, ScriptedLog.position(3)) }
+    series.save(&log, at: 10_000) {
+      $0.subscriptions = [cursor("holes", through: 8), table, cursor("rewound", through: 0), new]
+    }
+    try await series.endRound(at: 10_000)
+    series.save(&log, at: 20_000) { $0.subscriptions = [cursor("later", through: 0) { $0.createdAtMs = 19_000 }] }
+    try await series.endRound(at: 20_000)
+    let expected: [RestoredSubscription] = [
+      .init("holes", acknowledged: [0..<2, 6..<8], partial: [.init(entry: 3, remaining: [0b101])]),
+      .init("new", acknowledged: [0..<4]), .init("rewound", acknowledged: [0..<1]),
+      .init("table", acknowledged: [0..<2]),
+    ]
+    #expect(try await series.restore(at: 14_999).subscriptions["t"] == expected)
+    #expect(try await series.restore(at: 15_000).subscriptions["t"]?.first?.acknowledged == [0..<9])
+  }
+
+  @Test func incompleteAndRestrictedMessagesAreLeftOut() async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    try await series.endRound(at: 1000)
+    log.add("europe", at: 1500) { $0.replicateTo = ["eu"] }
+    for (index, label) in ["a1", "b0", "c0", "b0", "b1", "c1"].enumerated() {
+      log.add(label, at: 2000 + Int64(index)) {
+        ($0.uuid, $0.chunkID, $0.numChunksFromMessage) = (String(label.prefix(1)), Int32(label.suffix(1)), 2)
+      }
+    }
+    series.save(&log, at: 3000)
+    try await series.endRound(at: 3000)
+    #expect(try await series.restore(at: 2004, in: "eu").labels["t"] == ["europe", "b0", "b0", "b1"])
+    let elsewhere = try await series.restore(at: 2005, in: "ap")
+    #expect(elsewhere.labels["t"] == ["b0", "c0", "b0", "b1", "c1"])
+    #expect(elsewhere.cut.logs[log.id]?.restrictedEntries == 1)
+  }
+
+  @Test(arguments: [true, false]) func onlyATableKeepsTrimmedKeysAndLosesLateValues(isTable: Bool) async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    var (newer, late) = (BrokerEntryMetadataView(), BrokerEntryMetadataView())
+    (newer.localEpoch, late.overtakenBy) = (1, 1)
+    for (label, front) in [("old", .init()), ("k new", newer), ("x", newer), ("k late", late), ("late", late)] {
+      log.add(label, at: 500, front: front) { $0.partitionKey = String(label.prefix(1)) }
+    }
+    series.save(&log, at: 1000) { ($0.isCompacted, $0.trimmedThrough) = (isTable, ScriptedLog.position(0)) }
+    try await series.endRound(at: 1000)
+    let expected = isTable ? ["old", "k new", "x", "late"] : ["k new", "x", "k late", "late"]
+    #expect(try await series.restore(at: 1000).labels["t"] == expected)
+  }
+
+  @Test func eachTimeHasItsOwnTopicAndSchemas() async throws {
+    var (series, first, second) = (try ScriptedSeries(), try ScriptedLog("t"), try ScriptedLog("t-partition-1", id: 2))
+    first.add("first", at: 500)
+    series.save(&first, at: 1000) { $0.schemas = [schema(0, at: 400)] }
+    series.pack.add(SavedMetadata(topic: first.id.name, atMs: 900, schemas: [schema(0, at: 400)]))
+    try await series.endRound(at: 1000)
+    (series.deletions, second.createdAtMs) = ([SavedDeletion(topic: first.id, atMs: 2000)], 3000)
+    // The broker that stored version 1 has a clock that is ahead.
+    second.add("second", at: 4000) { $0.schemaVersion = ByteBuffer(bytes: SchemaRecord.bytes(of: 1)) }
+    let schemas = [schema(0, at: 3000), schema(1, at: 4500), schema(2, at: 4600)]
+    series.save(&second, at: 5000) { $0.schemas = schemas }
+    series.pack.add(SavedMetadata(topic: first.id.name, atMs: 4600, partitions: 4, schemas: schemas))
+    try await series.endRound(at: 5000)
+    let before = try await series.restore(at: 1999)
+    #expect(try before.labels == ["t": ["first"]] && before.cut.topics().map(\.schemas) == [[schema(0, at: 400)]])
+    let between = try await series.restore(at: 2000).cut
+    #expect(try between.topics().isEmpty && between.deletedTopics == [first.id.name: 2000])
+    let after = try await series.restore(at: 4000)
+    let topic = try #require(try after.cut.topics().first)
+    #expect(after.labels == ["t-partition-1": ["second"]] && topic.partitions == 4)
+    #expect(topic.schemas == Array(schemas.prefix(2)))
+  }
+
+  @Test func aMissingRunIsAGap() async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    for label in ["a", "b", "c"] { log.add(label, at: 500) }
+    series.save(&log, at: 900, count: 1)
+    log.saved = 2
+    series.save(&log, at: 1000)
+    try await series.endRound(at: 1000)
+    #expect(try await series.restore(at: 1000).cut.logs[log.id]?.survey.gap == ScriptedLog.position(0))
+  }
+
+  @Test func topicsThatShareAPackShareItsReads() async throws {
+    var series = try ScriptedSeries()
+    for number in 0..<50 {
+      var log = try ScriptedLog("t\(number)")
+      log.add("a", at: 500)
+      series.save(&log, at: 1000)
+    }
+    try await series.endRound(at: 1000)
+    _ = series.objects.takeRequests()
+    #expect(try await series.restore(at: 1000).labels.count == 50)
+    // The manifest, the index twice, and the entries.
+    #expect(series.objects.takeRequests().count { $0 != .list } == 4)
+  }
+}
