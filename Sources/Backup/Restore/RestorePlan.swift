@@ -26,7 +26,7 @@ package struct RestorePlan: OperationPlan {
     (series, saved) = (reader.series.head.series, try cut.topics())
     isPartial =
       reader.series.coverage.base(for: scope.atMs) == nil || cut.logs.values.contains { $0.survey.gap != nil }
-    topics = try saved.filter(\.name.isPersistent).map {
+    topics = try saved.map {
       try RestoredTopic(
         $0.name.moved(to: target.namespace), partitions: $0.partitions, properties: $0.properties,
         policies: policies.forTopic($0.policies, in: target.existing),
@@ -116,7 +116,6 @@ package struct RestorePlan: OperationPlan {
         "Late messages of a forced failover are left out if their key has a newer value, in",
         names(where: \.hasLateValues)
       ),
-      ("Non-persistent topics are not restored", saved.filter { !$0.name.isPersistent }.map(\.name.description)),
     ]
     var findings: [Finding] = lists.filter { !$0.items.isEmpty }.map {
       Finding(.operation, .warning, $0.text, items: $0.items.sorted())

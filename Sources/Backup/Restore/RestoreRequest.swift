@@ -49,7 +49,7 @@ package struct RestoreRequest: Sendable {
     throw BackupError(
       .invalid,
       "\(BackupWindow.time(timeMs)) is outside the backup's window (\(Self.windows(of: coverage)))"
-        + (earlier == nil ? "" : ": choose another time, or add --partial to restore what each topic has"))
+        + (earlier == nil ? "" : ": omit --at for its end, or add --partial to restore what each topic has"))
   }
 
   func topicNames(in namespace: NamespaceName) throws -> Set<TopicName> {

@@ -54,8 +54,8 @@ struct SeriesSurvey: Sendable {
       }
     }
     if let scanMs = index.metadataScanMs, scanMs <= scope.atMs {
-      // A scan takes time, so a record can have been confirmed after the time that is restored.
-      earlier = earlier.filter { $0.value.metadata.atMs >= scanMs || later[$0.key] != nil }
+      // What a scan has not found was removed while no leader was watching.
+      earlier = earlier.filter { $0.value.metadata.atMs >= scanMs }
     }
   }
 
@@ -73,7 +73,7 @@ struct SeriesSurvey: Sendable {
 
   var catalogNames: Set<TopicName> { Set(earlier.keys) }
 
-  /// A round saves only a name's last change, so a topic that was created again may have no record before the next one.
+  /// Changes are dated late while no leader watches, so a record can describe a topic that has been deleted.
   func catalog(of name: TopicName) -> (metadata: SavedMetadata?, next: SavedMetadata?, schemas: SchemaSurvey) {
     var (record, schemas): (Record?, SchemaSurvey) = (earlier[name], SchemaSurvey())
     if let next: Record = later[name] {
