@@ -94,7 +94,9 @@ def test_a_tenant_admin_cannot_change_its_share_of_a_link(sites):
     share(sites, "weighted")
     sites.run("namespaces", "set-replication-weight", "weighted/ns", "--weight", "4", "--context", "us")
     assert call(us, "owner", "GET", "namespaces/weighted/ns/replicationWeight").json() == 4
-    for key, value in ("replicationWeight", 100), ("replicationBandwidth", limit), ("protection", {"keepSeconds": 1}):
+    backup = {"to": f"file://{us.directory}/vault", "keyFile": f"{us.directory}/key", "keepMs": 1000}
+    guarded = {"replicationWeight": 100, "replicationBandwidth": limit, "protection": {"keepSeconds": 1}}
+    for key, value in (guarded | {"backup": backup}).items():
         for method in "POST", "DELETE":
             assert call(us, "owner", method, f"namespaces/weighted/ns/{key}", value).status_code == 403
         assert call(us, "owner", "PUT", "namespaces/weighted/new", {key: value}).status_code == 403

@@ -22,8 +22,14 @@ struct ChainGuard: Sendable {
       _ = try await site.request(to: store.bucket.name) { try await store.manifest(head) }
       return record
     } catch let error as BackupError {
-      // It may have expired in another history.
-      if try await numbers(startingWith: "").contains(where: { $0 > head.number + 1 }) { try await leave(record) }
+      guard let newest = try await numbers(startingWith: "").max() else {
+        // Writing would fill the disk under a directory that is not mounted.
+        try await update(record) { $0.note(error) }
+        throw BackupError(
+          .missing, "\(store.bucket.name) has nothing of the series; if it is lost, disable and enable the backup")
+      }
+      // The head may have expired in another history.
+      if newest > head.number + 1 { try await leave(record) }
       site.broker.logger.error("backup is damaged", metadata: ["namespace": "\(namespace)", "reason": "\(error)"])
       return try await update(record) { $0.note(error) }
     }
