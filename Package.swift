@@ -300,7 +300,8 @@ let targets: [Target] = [
   tests(
     "Backup",
     [
-      "Access", "Catalog", "JSONCoding", "LogModel", "MeshOperations", "ObjectStore", "PulsarWire", "Schemas",
+      "Access", "Catalog", "JSONCoding", "LogModel", "MeshOperations", "ObjectStore", "Ownership", "PulsarWire",
+      "Schemas",
       "Statistics", "Subscriptions", "Transactions", "Verification",
     ]
       + ground),

@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import time
+from datetime import UTC, datetime
 
 import pytest
 import requests
@@ -84,6 +85,9 @@ def test_a_residency_rule_stops_the_rounds(broker, vault, name):
     assert "denies us" in vault.enable(admin, name, "--location", "us", code=1)
     vault.enable(admin, name, "--location", "standalone")
     assert "problem" not in covered(admin, name)
+    broker.admin("POST", f"namespaces/{name}/residencyDeny", ["standalone"])
+    eventually(lambda: "denies" in status(admin, name)["problem"])
+    assert "residency rule" in vault.run("restore", "--into", f"{name}-copy", "--yes", "--admin-url", admin, code=1)
 
 
 def test_an_outage_beyond_the_limit_leaves_a_hole(broker, vault, name, tmp_path):
@@ -135,7 +139,7 @@ def test_bases_expire_and_a_deleted_namespace_stays_restorable(broker, vault, na
     publish(broker.url, f"{name}/t", [b"new"])
     broker.admin("DELETE", f"namespaces/{name}?force=true")
     (deleted,) = [found["atMs"] for found in vault.series()[0]["deletions"] if "topic" not in found]
-    vault.restore(admin, name, "--at", deleted - 1)
+    vault.restore(admin, name, "--at", datetime.fromtimestamp((deleted - 1) / 1000, UTC).isoformat())
     assert read_all(broker.url, f"{name}/t") == [b"old", b"new"]
     assert broker.admin("GET", f"persistent/{name}/empty/partitions")["partitions"] == 3
 

@@ -44,11 +44,14 @@ final class SeriesWriter {
       policy.series == series
     else { throw SeriesRegistry.Superseded() }
     if policies.isBeingDeleted == true { deletedAtMs = deletedAtMs ?? startedAtMs }
-    if let refusal = site.residencyRefusal(of: policy, policies, in: namespace) { throw BackupError(.invalid, refusal) }
     let store: SeriesStore = try await site.open(policy)
     let chain = ChainGuard(namespace: namespace, store: store, site: site)
     let record: SeriesRecord = try await chain.checkHead(of: record)
-    let (round, hasMetadata): (RoundOutcome, Bool) = await gather(record, into: store, startedAtMs: startedAtMs)
+    // A rule that keeps messages out of the store must still reach a manifest, because a restore obeys the latest rules.
+    let refusal: String? = site.residencyRefusal(of: policy, policies, in: namespace)
+    var (round, hasMetadata) = (RoundOutcome(clocksMs: startedAtMs...startedAtMs, obstacle: refusal), false)
+    if refusal == nil { (round, hasMetadata) = await gather(record, into: store, startedAtMs: startedAtMs) }
+    round.skipReason = round.skipReason ?? record.skipReason
     if record.progress.isAhead(of: round.clocksMs) { try await chain.leave(record, because: "a clock was set back") }
 
     let notes: [DeletionNote] = try await site.capture.deletions(in: namespace)
@@ -71,7 +74,7 @@ final class SeriesWriter {
     horizon = nextHorizon
     if let next, let policies = manifest.policies { written = (next.name, policies, policy.keepMs) }
     if hasMetadata { journal.didRecord() }
-    await survey.commit(namespace)
+    if refusal == nil { await survey.commit(namespace) }
     try await site.capture.forget(notes)
     if round.hasMore { return .atOnce }
     return progress.isOpen && progress.baseStartedAtMs == nil && round.coveredThroughMs != nil ? .regular : .soon
@@ -91,7 +94,6 @@ final class SeriesWriter {
       answers.compactMap(\.report), failures: answers.compactMap(\.failure), startedAtMs: startedAtMs,
       durationMs: (NIODeadline.now() - asked).nanoseconds / 1_000_000)
     round.packs = metadata + round.packs
-    round.skipReason = round.skipReason ?? record.skipReason
     if let failure { round.holdBack(because: "failed to save the metadata: \(failure)") }
     return (round, failure == nil)
   }
