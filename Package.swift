@@ -361,7 +361,7 @@ let targets: [Target] = [
         "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
         "Election", "FailoverService", "Members", "Subscriptions", "Transactions", "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
-        "Transport",
+        "Compaction", "ObjectStore", "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),
   .executableTarget(
     name: "Simulator", dependencies: ["Simulation", "Telemetry"], path: "Tests/Simulator", swiftSettings: strict),

@@ -27,6 +27,9 @@ package struct SimulatedObjectStore: ObjectStore {
   package var isPageEndless: @Sendable () -> Bool = { false }
   /// As in MinIO, unfinished uploads are listed only for an exact key.
   package var listsUploadsOfExactKey: Bool = false
+  package var pageSize: Int = 2
+  /// The clock that dates objects.
+  package var nowMs: @Sendable () -> Int64 = { WallClock.nowMs() }
   package let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
   package init(name: String = "sim://bucket") { self.name = name }
@@ -80,11 +83,11 @@ package struct SimulatedObjectStore: ObjectStore {
   private func page<Item>(_ items: [Item], after token: String?, by key: (Item) -> String) -> ObjectPage<Item> {
     if hasEndlessListings || isPageEndless() { return ObjectPage(items: [], next: "more") }
     let rest: [Item] = items.filter { key($0) > token ?? "" }.sorted { key($0) < key($1) }
-    return ObjectPage(items: Array(rest.prefix(2)), next: rest.count > 2 ? key(rest[1]) : nil)
+    return ObjectPage(items: Array(rest.prefix(pageSize)), next: rest.count > pageSize ? key(rest[pageSize - 1]) : nil)
   }
 
   package func put(_ key: String, _ bytes: ByteBuffer) async throws {
-    try await serve(.put) { $0.objects[key] = (bytes, WallClock.nowMs()) }
+    try await serve(.put) { $0.objects[key] = (bytes, nowMs()) }
   }
 
   package func read(_ key: String, range: Range<Int64>) async throws -> ByteBuffer {
@@ -144,7 +147,7 @@ package struct SimulatedObjectStore: ObjectStore {
         joined.writeImmutableBuffer(bytes)
       }
       state.uploads[upload] = nil
-      state.objects[upload.key] = (joined, WallClock.nowMs())
+      state.objects[upload.key] = (joined, nowMs())
     }
   }
 

@@ -75,6 +75,8 @@ final class History {
   var adjustPolicies: (inout NamespacePolicies) -> Void = { _ in }
   /// Whether each region has producers and consumers that stay connected.
   var hasApplications: Bool
+  /// False if the bookies get the messages of another mesh.
+  var watchesBookies: Bool = true
   /// Is called when a producer gets a receipt.
   var onReceipt: (Record) -> Void = { _ in }
   /// Is called when an order reaches a bookie.
@@ -137,7 +139,7 @@ final class History {
 
   /// Bytes have reached a bookie.
   func arrived(_ bytes: ByteBuffer, at bookie: String, in region: RegionLife) {
-    for number in Self.numbers(in: bytes) {
+    for number in Self.numbers(in: bytes) where watchesBookies {
       guard number != Self.forged else { return stage.fail("R10: a forged entry has entered \(region.name)") }
       guard number < Self.firstPosting else {
         onPosting(number - Self.firstPosting, bookie, region)

@@ -50,6 +50,7 @@ struct MeshShape {
   var plot: RelayPlot?
   private(set) var operation: OperationPlot?
   private(set) var story: Story?
+  var backup: BackupPlot? { didSet { hasAdmin = hasAdmin || backup != nil } }
   /// Whether brokers run their admin servers and exchange mesh reports. Few seeds do, because it costs CPU time.
   private(set) var hasAdmin: Bool = false
 
@@ -59,7 +60,7 @@ struct MeshShape {
   }
 
   /// How long faults and messages keep coming, in milliseconds. Unloading needs pauses between the messages.
-  var stormMs: Int { scenario == .unloading ? 20_000 : 4000 }
+  var stormMs: Int { scenario == .unloading ? 20_000 : backup == nil ? 4000 : 8000 }
 
   /// The regions, and the witness if there is one.
   var voters: [String] { regions + (story?.election?.hasWitness == true ? [Self.witness] : []) }
@@ -133,6 +134,15 @@ struct MeshShape {
     (brokers, bookies, roundTrip) = (dice.percent(25) ? 2 : 1, 2, .milliseconds(dice.pick([2, 10, 20])))
     entriesPerLedger = story.has(.trimming) || story.has(.offload) ? 6 : 50_000
     if let election = story.election { brokers = election.brokers }
+  }
+
+  /// One empty region that no mesh with backups has.
+  static func rescue(_ dice: Dice) -> MeshShape {
+    var shape = MeshShape()
+    (shape.regions, shape.topics, shape.hasAdmin) = (names.suffix(1), [], true)
+    (shape.brokers, shape.bookies, shape.roundTrip) = (dice.number(1...2), 2, .milliseconds(2))
+    shape.entriesPerLedger = dice.pick([8, 50_000])
+    return shape
   }
 
   mutating func arrange(_ layout: Layout, count: Int) {

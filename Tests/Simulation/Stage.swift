@@ -3,6 +3,9 @@ import Telemetry
 
 /// What all parts of one run share: the world, the dice, the log, and the first rule that was broken.
 final class Stage: LogHandler, @unchecked Sendable {
+  /// The wall clock at the zero of ``now``.
+  private static let zeroMs: Int64 = 1_699_999_999_000
+
   let world: World
   let dice: Dice
   let tally = Tally()
@@ -17,7 +20,7 @@ final class Stage: LogHandler, @unchecked Sendable {
   let isVerbose: Bool
 
   init(seed: UInt64, isVerbose: Bool) {
-    world = World(seed: seed)
+    world = World(seed: seed, wallClockMs: Self.zeroMs + 1000)
     dice = Dice(seed)
     loop = world.makeLoop()
     self.isVerbose = isVerbose
@@ -26,6 +29,11 @@ final class Stage: LogHandler, @unchecked Sendable {
   }
 
   var now: NIODeadline { world.now }
+  /// What a correct wall clock shows.
+  var nowMs: Int64 { Self.zeroMs + Int64(now.uptimeNanoseconds / 1_000_000) }
+
+  /// A wall clock's time as the log shows it.
+  static func show(_ timeMs: Int64) -> String { "\(timeMs - zeroMs) ms" }
 
   /// Runs `body` later, on `loop` or outside of all processes.
   func after(_ delay: TimeAmount, on loop: (any EventLoop)? = nil, _ body: @escaping () -> Void) {

@@ -7,17 +7,23 @@ public final class TopicSimulation {
   let stage: Stage
   let history: History
   let shape: MeshShape
+  private(set) var archivist: Archivist?
   private let internet: Internet
   private var trace: RelayTrace = RelayTrace()
 
   /// The mesh of a seed. With `isVerbose` it prints its log.
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
     let stage = Stage(seed: seed, isVerbose: isVerbose)
+    let backup: BackupPlot? = BackupPlot(seed: seed, stage.dice)
+    let plot: UInt64 = backup?.storySeed ?? seed
     let story: Story? =
-      Story.seeds.contains(seed)
-      ? Story(seed: seed, stage.dice)
-      : TransactionPlot.story(seed: seed, stage.dice) ?? ElectionPlot(seed: seed, stage.dice).map(Story.init)
-    var shape: MeshShape = story.map { MeshShape($0, stage.dice) } ?? MeshShape(seed: seed, stage.dice)
+      Story.seeds.contains(plot)
+      ? Story(seed: plot, stage.dice)
+      : TransactionPlot.story(seed: plot, stage.dice) ?? ElectionPlot(seed: plot, stage.dice).map(Story.init)
+    var shape: MeshShape =
+      story.map { MeshShape($0, stage.dice) }
+      ?? (backup == nil ? MeshShape(seed: seed, stage.dice) : MeshShape(stage.dice))
+    shape.backup = backup
     shape.isCrowded = seed % 5 == 2
     self.init(shape, stage)
   }
@@ -35,8 +41,10 @@ public final class TopicSimulation {
   /// What happened how often; a fault or a milestone that never came counts 0.
   public var counts: [String: Int] {
     let required: [String] =
-      shape.story?.milestones
-      ?? Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue)
+      shape.backup != nil
+      ? BackupPlot.milestones
+      : shape.story?.milestones
+        ?? Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue)
     return stage.tally.counts.merging(required.map { ($0, 0) }, uniquingKeysWith: +)
   }
 
@@ -50,7 +58,10 @@ public final class TopicSimulation {
         "MESH \(layout) of \(shape.regions), plot \(shape.plot?.rawValue ?? "none"), retention \(shape.keepsEverything)"
       )
     }
-    do { try play() } catch {
+    do {
+      try play()
+      try archivist?.finish()
+    } catch {
       if stage.isVerbose { trace.printChanges(in: regions) }
       throw error
     }
@@ -58,9 +69,11 @@ public final class TopicSimulation {
 
   private func play() throws {
     try start()
+    archivist = shape.backup.map { Archivist(self, $0) }
     let scenario = shape.scenario?.make(in: self)
     stage.afterStep = { [self] in
       scenario?.check()
+      archivist?.check()
       if stage.isVerbose, RelayTrace.isContinuous { trace.printChanges(in: regions) }
     }
     try scenario?.start()
@@ -81,6 +94,7 @@ public final class TopicSimulation {
     try stage.run(atMost: .seconds(60)) { history.missing ?? unsettled ?? history.policies.divergence(of: regions) }
     try stage.run(atMost: .seconds(30)) { leak }
     try scenario?.finish()
+    guard archivist == nil else { return }
     if scenario == nil, stage.dice.percent(30) { try FailedLedgerDrill.run(in: self) }
     if scenario == nil, stage.dice.percent(30) { try LostDiskDrill.run(in: self) }
     if scenario == nil || shape.scenario == .unloading, stage.dice.percent(50) { try ProtectionDrill.run(in: self) }
@@ -166,6 +180,12 @@ public final class TopicSimulation {
     let next = RegionLife(region.name, shape, internet, history)
     next.isSetUp = staysEmpty
     next.application = Application(next)
+  }
+
+  /// Ends all regions and applications permanently.
+  func destroy() {
+    for region in regions { region.lose() }
+    for name in internet.hosts.keys.sorted() { internet.hosts[name]?.crash() }
   }
 
   private func endRefusal() {

@@ -28,6 +28,9 @@ SEEDS_PER_PROMISE: int = 55
 # The stories and elections that also have applications with transactions (TransactionPlot.seeds).
 TRANSACTIONS: range = range(4_000_000, 5_000_000)
 SEEDS_PER_TRANSACTION_PLOT: int = 16
+# The meshes, stories and elections that also write and restore backups (BackupPlot.seeds).
+BACKUPS: range = range(5_000_000, 6_000_000)
+SEEDS_PER_BACKUP_PLOT: int = 31
 # Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
 # process, and a curve that the machine prefers can cost more than all else in a seed.
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
@@ -87,8 +90,8 @@ def run_all(
 
 
 def is_long(seed: int) -> bool:
-    """Whether the seed runs a story, an election or one of its drills."""
-    return STORIES.start <= seed < ELECTIONS.stop + 100 or seed in TRANSACTIONS
+    """Whether the seed runs a story, backups, an election or one of its drills."""
+    return STORIES.start <= seed < ELECTIONS.stop + 100 or seed in TRANSACTIONS or seed in BACKUPS
 
 
 def with_stories(seeds: range) -> list[int]:
@@ -97,7 +100,7 @@ def with_stories(seeds: range) -> list[int]:
     shares = ((STORIES, SEEDS_PER_STORY), (ELECTIONS, SEEDS_PER_ELECTION), (TRANSACTIONS, SEEDS_PER_TRANSACTION_PLOT))
     for seed in seeds:
         mixed.append(seed)
-        for others, share in (*shares, (PROMISES, SEEDS_PER_PROMISE)):
+        for others, share in (*shares, (PROMISES, SEEDS_PER_PROMISE), (BACKUPS, SEEDS_PER_BACKUP_PLOT)):
             if seed % share == share - 1 and not is_long(seed):
                 mixed.append(others[seed // share % len(others)])
     return mixed

@@ -28,6 +28,7 @@ final class Witness: @unchecked Sendable {
   init(_ story: Story, _ mesh: TopicSimulation) {
     (self.story, stage, history) = (story, mesh.stage, mesh.history)
     remembersSequenceIDs = story.has(.deduplication) && !story.has(.allActive)
+    mesh.archivist?.witness = self
     history.onOrder = { [self] number, bookie, region in
       events[number].copies[region.number, default: []].insert(bookie)
       if events[number].isReplay { report("R15, own IDs", "\(events[number]) repeats a sequence ID, but is stored") }

@@ -44,6 +44,7 @@ final class AdminHost: @unchecked Sendable {
     if !core.broker.configuration.isWitness { await reporter?.start(in: parts, on: group, keepsHistory: false) }
     (sources.member, sources.mesh) = (core.broker, reporter)
     sources.peers = trust.start(core, in: parts, group: group)
+    sources.backups = core.backups
     sources.lag = { await lag.report() }
     sources.health = { try core.broker.ownership?.requireSession() }
   }

@@ -1,3 +1,4 @@
+import Backup
 import Broker
 import Catalog
 import EventLoops
@@ -127,12 +128,14 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     if let issuer = region.issuer { configuration.doorkeeper = try issuer.makeDoorkeeper() }
     if region.shape.hasAdmin { admin = try await AdminHost(&configuration, &links, metadata, logger: logger) }
     let session: Duration = region.shape.story?.election?.hasLongSessions == true ? .seconds(12) : .milliseconds(1500)
+    let backup: BackupSettings? = region.shape.backup.map { BackupSettings(interval: $0.interval) }
     let core = try await BrokerCore(
       configuration, links: links, cluster: region.shape.ownRecord(of: region.name), namespaces: [], metadata: metadata,
       ledgers: ledgers,
       member: region.isWitness
         ? nil : .init(name: name, sessionTimeout: session, balance: BalanceConfiguration(), peers: self),
       archives: region.shape.story?.has(.offload) == true ? MemoryArchives(of: region, on: machine) : nil,
+      backup: backup, backupAccess: backup == nil ? nil : region.vault.access(from: self),
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
     let afterTurn = machine.process.afterTurn
@@ -193,7 +196,9 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       broker.brokerDeduplicationEntriesInterval = 4
       broker.maxHeldReceiptsPerTopic = QuorumScenario.maxHeldReceipts
       if region.shape.topics.contains(.bystander) { broker.maxPendingPublishBytesPerConnection = 300 }
-      if region.shape.scenario == .unloading { broker.topicIdleUnloadTime = .seconds(1) }
+      if region.shape.scenario == .unloading || region.shape.backup != nil && region.shape.story == nil {
+        broker.topicIdleUnloadTime = .seconds(1)
+      }
       if region.shape.scenario == .unloading || region.shape.story?.has(.idleUnloading) == true {
         (broker.idlePageSize, broker.idlePageInterval) = (1, .milliseconds(250))
       }

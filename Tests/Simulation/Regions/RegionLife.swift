@@ -19,6 +19,7 @@ final class RegionLife: @unchecked Sendable {
   let metadata = MetadataServer()
   let issuer: TokenIssuer?
   let objects: SimulatedObjectStore = SimulatedObjectStore()
+  private(set) lazy var vault: Vault = .init(stage)
   /// How many faults of each kind are in progress.
   var storeFaults: [StoreFault: Int] = [:]
   private(set) var bookies: [BookieHost] = []

@@ -16,6 +16,7 @@ final class Books: @unchecked Sendable {
 
   init(_ mesh: TopicSimulation, _ witness: Witness, _ admin: StoryOperator) {
     (self.witness, self.admin, history) = (witness, admin, mesh.history)
+    mesh.archivist?.books = self
     history.onPosting = { [self] number, bookie, region in arrived(postings[number], at: bookie, in: region) }
   }
 
