@@ -44,6 +44,16 @@ import Testing
     #expect(series.objects.keys == before)
   }
 
+  @Test func expiryDuringAVerificationIsNoDamage() async throws {
+    var series = try WrittenSeries()
+    try await series.write("BrBrrr")
+    let reader = try await SeriesReader(series.store)
+    try await SeriesExpiry(reader).run()
+    let report = try await SeriesVerification.run(reader)
+    #expect(report.problems == [] && report.manifests == 4)
+    #expect(try await SeriesSummary(reader).damage == nil)
+  }
+
   @Test func foreignObjectsAndTheRunningRoundStay() async throws {
     var series = try WrittenSeries()
     let notes = "vault/abc123/packs/notes.txt"

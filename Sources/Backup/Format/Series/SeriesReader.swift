@@ -32,7 +32,11 @@ package struct SeriesReader: Sendable {
     }
     var newest: (name: ManifestName, manifest: Manifest)?
     for name in committed.map({ [$0] }) ?? listed[listed.keys.max() ?? 0, default: []].map(\.name) {
-      let manifest: Manifest = try await store.manifest(name)
+      let manifest: Manifest
+      do { manifest = try await store.manifest(name) } catch {
+        guard committed == nil, name.number > 1, (error as? BackupError)?.kind == .damaged else { throw error }
+        throw BackupError(.damaged, "\(error); it is the newest manifest, so move it away to restore an earlier time")
+      }
       // Each of two leaders' manifests is true, but only the one that reaches further includes the reported window.
       if newest.map({ Self.reach(of: $0.manifest) <= Self.reach(of: manifest) }) ?? true { newest = (name, manifest) }
     }
@@ -44,6 +48,12 @@ package struct SeriesReader: Sendable {
     coverage.expire(before: min(listed.keys.min() ?? 1, coverage.bases.last?.firstManifest ?? 1))
     (self.store, self.listed, self.coverage) = (store, listed, coverage)
     (head, headName, firstNumber) = (newest.manifest, newest.name, coverage.bases.first?.firstManifest ?? 1)
+  }
+
+  /// A new reader if expiry has deleted objects since this one was opened, which is no damage.
+  func reopenedAfterExpiry() async throws -> SeriesReader? {
+    let reader: SeriesReader = try await SeriesReader(store)
+    return reader.firstNumber > firstNumber ? reader : nil
   }
 
   /// Visits the chain's manifests in order, until `visit` returns false.

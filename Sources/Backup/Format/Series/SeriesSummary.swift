@@ -6,12 +6,12 @@ package struct SeriesSummary: Encodable, Sendable {
     package let atMs: Int64
   }
 
-  package let series: String
-  package let namespace: String
-  package let region: String
-  package let windows: [BackupWindow]
-  package let holes: [SavedHole]
-  package let bases: Int
+  package private(set) var series: String
+  package private(set) var namespace: String
+  package private(set) var region: String
+  package private(set) var windows: [BackupWindow]
+  package private(set) var holes: [SavedHole]
+  package private(set) var bases: Int
   /// Of the packs.
   package private(set) var bytes: Int64 = 0
   package private(set) var deletions: [Deletion] = []
@@ -34,6 +34,9 @@ package struct SeriesSummary: Encodable, Sendable {
     } catch {
       guard error is BackupError else { throw error }
       damage = "\(error)"
+      if let later = try await reader.reopenedAfterExpiry() {
+        self = try await SeriesSummary(later, progress: progress)
+      }
     }
   }
 }

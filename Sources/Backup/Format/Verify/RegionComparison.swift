@@ -52,7 +52,7 @@ package struct RegionComparison {
     for (topic, var log) in logs.sorted(by: { $0.key < $1.key }) {
       try await compare(&log, of: topic.name)
       differences += judge(log, of: topic.name)
-      ends[topic.name] = max(ends[topic.name] ?? .earliest, log.through)
+      if !deleted.contains(topic) { ends[topic.name] = max(ends[topic.name] ?? .earliest, log.through) }
     }
     for topic in region.topics {
       differences += try await unsaved(in: topic, after: ends[topic] ?? .earliest, windowEndMs: endMs)

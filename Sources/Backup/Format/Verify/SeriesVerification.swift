@@ -34,6 +34,9 @@ package struct SeriesVerification {
     var verification = SeriesVerification(reader)
     try await verification.readAll(progress)
     var report: Report = verification.report
+    if !report.problems.isEmpty, let later = try await reader.reopenedAfterExpiry() {
+      return try await run(later, against: region, progress: progress)
+    }
     guard let region, report.problems.isEmpty else { return report }
     var comparison = RegionComparison(reader, with: region, deleted: verification.deleted)
     for difference in try await comparison.run(progress) { report.note(difference) }
