@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -153,6 +153,10 @@ bench-subscriptions: build ## Measure the staleness, traffic and memory of a rep
 bench-offload: build ## Measure cold reads from tiered storage, and publish latency during an offload (about two minutes)
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/offload.py
+
+bench-backup: build ## Measure the recency of a backup, and the speed and memory of a restore (about five minutes; options in BACKUP)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/backup.py $(BACKUP)
 
 bench-compaction: build ## Measure the time and peak memory of compacting a topic with ten million keys, or with KEYS
 	@scripts/venv.sh

@@ -3,7 +3,7 @@
 #   site.env, prometheus/      the settings
 #   broker.conf, bookie.conf   the configuration files in use
 #   ROLE.env                   the variables of the brokers, the bookies and the proxy, if the site has any
-#   keys.tar                   the CAs, the token keys and the certificates
+#   keys.tar                   the CAs, the token keys, the certificates and the files of `site.sh backup-key`
 #   metadata.dump              the output of `meridian metadata dump`
 # shellcheck shell=bash
 
@@ -201,4 +201,33 @@ restore() { # file, [--metadata]
     save START_CLOSED true
     echo "$region: run \`$0 up --closed\`. The refill then restores the namespaces and their messages from the other sites."
   fi
+}
+
+# Writes standard input to /certs of the brokers and the command line. Brokers read the file while they run.
+put_backup_secret() { # name
+  # shellcheck disable=SC2016
+  with_keys flock /authority/.lock sh -ec '
+    umask 077 && cd /secrets && cat >"broker/$0.new" && cp "broker/$0.new" "admin/$0.new"
+    for role in broker admin; do mv "$role/$0.new" "$role/$0"; done' "$1"
+}
+
+# Prepares the site for `meridian backup`, which saves messages.
+install_backup_key() { # key file, [credentials file]
+  local file present keys key pattern='meridian-backup-key:[A-Za-z0-9+/]{43}='
+  for file; do [[ -f $file && -r $file ]] || fail "cannot read $file"; done
+  keys=$(sed 's/#.*//' <"$1" | grep -oE "$pattern") || fail "$1 contains no key; create one with \`meridian backup create-key\`"
+  require_all_hosts
+  create_volumes </dev/null
+  present=$(with_keys sh -c '[ ! -e /secrets/broker/backup.key ] || cat /secrets/broker/backup.key' </dev/null)
+  for key in $present; do
+    [[ $keys == *"$key"* ]] || fail "$1 lacks a key that $region has, and that its backups may need; add the new key to the earlier file"
+  done
+  printf '%s\n' "$keys" | put_backup_secret backup.key
+  [ $# -eq 1 ] || put_backup_secret backup.credentials <"$2"
+  distribute_secrets
+  cat <<STEPS
+$region: the brokers have the key. Keep a copy of $1 outside the site: nothing can be restored without it.
+To back up a namespace:
+  $0 meridian backup enable NAMESPACE --to s3://BUCKET/PREFIX --key-file /certs/backup.key${2:+ --credentials-file /certs/backup.credentials}
+STEPS
 }

@@ -8,6 +8,8 @@
 #   docker/site.sh backup FILE           save the site's keys, settings and metadata; keep the file private
 #   docker/site.sh restore FILE          restore the keys and settings, to rebuild a site that has lost its messages
 #   docker/site.sh restore FILE --metadata    also restore the metadata, and start the site; its bookies must have their data
+#   docker/site.sh backup-key KEY_FILE [CREDENTIALS_FILE]   give the brokers the key, and the object store's credentials, with
+#                                        which `meridian backup enable` saves a namespace's messages
 #   docker/site.sh token ROLE [LIFETIME] print a token for an application, valid for 30d by default
 #   docker/site.sh renew                 replace all certificates and the superuser's token, without a restart
 #   docker/site.sh rotate [add|retire|replace KEY...]   show or rotate token-key, ca and internal-ca; see docs/guides/certificates.md
@@ -297,7 +299,7 @@ shift
 if is_witness; then
   case "$command $*" in
     "up ") command=witness && set -- "$(setting REGION)" "$(setting ADVERTISED_ADDRESS)" ;;
-    "backup "* | "restore "*) fail "a witness is never backed up or restored: start it empty, and run \`meridian join\` again" ;;
+    "backup "* | "backup-key "* | "restore "*) fail "a witness is never backed up or restored: start it empty, and run \`meridian join\` again" ;;
     "share-metrics "* | "monitor "*) fail "a witness has no Prometheus; the sites report whether it answers" ;;
     "members "* | "add "* | "remove "* | "replace "* | "upgrade-etcd "*) fail "$command does not apply to a witness, which is one process" ;;
     "up "*--closed*) usage_error "--closed does not apply to a witness" ;;
@@ -336,6 +338,12 @@ case $command in
     [[ $# -eq 1 && $1 != -* ]] || usage_error "backup expects a file name, e.g. backup us.backup"
     load
     back_up "$1"
+    ;;
+  backup-key)
+    [[ ($# -eq 1 || $# -eq 2) && $1 != -* ]] ||
+      usage_error "backup-key expects a key file and optionally a credentials file, e.g. backup-key backup.key"
+    load
+    install_backup_key "$@"
     ;;
   restore)
     if [ $# -eq 2 ] && [ "$1" = --metadata ]; then set -- "$2" "$1"; fi

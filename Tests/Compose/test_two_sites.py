@@ -138,6 +138,7 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
         "workstation", f"meridian topics create-partitioned-topic acme/orders/orders -p {PARTITIONS} --context us"
     )
 
+    sites.run("us", "meridian backup create-key ../backup.key; docker/site.sh backup-key ../backup.key")
     with Shops(sites.workstation, "acme/orders", setup, token, rate=10) as shops:
         sites.follow("Back up a Compose site", BACKUP)
         assert (sites.workstation / "us.backup").stat().st_mode & 0o077 == 0
@@ -171,6 +172,7 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
             eventually(lambda: sites.run("workstation", f"meridian doctor --context {site}"), within=60, every=1)
     sites.run("workstation", "meridian verify acme/orders")
     assert sites.run("us", "docker/site.sh compose exec -T broker-1 printenv maxProducersPerTopic") == "100"
+    sites.run("us", "docker/site.sh compose exec -T broker-1 cat /certs/backup.key | grep -qFf - ../backup.key")
 
 
 def test_metadata_is_restored_from_a_backup(sites):

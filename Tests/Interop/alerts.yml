@@ -315,6 +315,25 @@ tests:
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="OffloadPolicyIneffective", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_backup_age_seconds{cluster="eu"}', values: "70+0x10 130+60x20" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="BackupBehind", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_backup_failing{cluster="eu"}', values: "0+0x10 1+0x20" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="BackupFailing", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_backup_last_hole_timestamp_seconds{cluster="eu"}', values: "0+0x10 660+0x80" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="BackupSkipped", cluster="eu"}', value: 1 }] }
+      - { expr: count(ALERTS), eval_time: 80m, exp_samples: [] }
   # A gap that exists at the first scrape fires. It does not fire again when its topic moves to another broker.
   - interval: 1m
     input_series:

@@ -32,6 +32,8 @@ AFTER_A_FAILOVER |= set(
 # No transactions run here. TransactionListingTests and test_transactions_admin.py check these.
 OF_TRANSACTIONS = set(re.findall(r"\w+_txn_\w+", (ROOT / "Sources/Admin/Metrics/TransactionMetrics.swift").read_text()))
 OF_TRANSACTIONS.add("meridian_txn_commit_latency")
+# These exist only for a namespace with a backup.
+OF_BACKUPS = "meridian_backup_"
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed")
 
 
@@ -130,6 +132,7 @@ def test_no_panel_is_empty(prometheus):
     rules = (SHIPPED / "prometheus/alerts.yml").read_text()
     # etcd's size is not known right after the start.
     watched = re.findall(r"\b(?:meridian|pulsar|bookie|auditor|replication|etcd)_(?!metadata)\w+", rules)
+    watched = [name for name in watched if not name.startswith(OF_BACKUPS)]
     for query in panels + [name for name in watched if name not in AFTER_A_FAILOVER | OF_TRANSACTIONS]:
         eventually(lambda query=query: prometheus(query), every=0.5, what=f"{query} has data")
     assert prometheus('0 < pulsar_broker_publish_latency{quantile="0.5"} < 1000')
@@ -175,6 +178,7 @@ def test_the_metrics_reference_matches_what_the_processes_expose(regions):
     optional = {"meridian_audit_lost_lines_total", "meridian_metadata_bytes", "meridian_metadata_quota_bytes"}
     # Two regions have nothing to relay.
     optional |= {name for name in described if name.startswith("meridian_relay_")} | AFTER_A_FAILOVER | OF_TRANSACTIONS
+    optional |= {name for name in described if name.startswith(OF_BACKUPS)}
     assert exposed == {name: row for name, row in described.items() if name in exposed or name not in optional}
 
 

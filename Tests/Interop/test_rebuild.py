@@ -94,6 +94,7 @@ def test_clients_stay_away_from_a_rebuilt_region_until_its_last_refill(sites, tm
     publish(b"empty")
     output = cli("replication refill acme/orders --region us --yes")
     assert "acme/logs is not refilled" in output and not listens(us.pulsar_port)
+    assert "does not copy backup and protection" in output
     assert "us is closed to clients" in cli("failover plan acme/orders --to us", 1)
     assert "--yes" in cli("replication open --region us", 1)
     publish(b"half")

@@ -187,7 +187,7 @@ def test_the_tools_pod_has_exactly_the_files_of_its_variables(variant):
 
 def test_the_values_of_the_previous_chart_are_enough():
     """`helm upgrade --reuse-values` does not add the defaults of new values."""
-    absent = dict.fromkeys(["toolsImage", "bindAddress"]) | {"etcd": {"upgrade": None, "restore": None}}
+    absent = dict.fromkeys(["toolsImage", "bindAddress", "backup"]) | {"etcd": {"upgrade": None, "restore": None}}
     assert render(absent) == render({})
 
 
@@ -196,6 +196,23 @@ def test_the_chart_has_its_own_copies_of_the_monitoring_files():
     source = ROOT / "docker/observability"
     wanted = {file.name: file.read_text() for file in [source / "prometheus/alerts.yml", *source.rglob("*.json")]}
     assert {file.name: file.read_text() for file in (CHART / "files").iterdir()} == wanted, "run make chart-files"
+
+
+@pytest.mark.parametrize(
+    ("mode", "readers"), [("cluster", {"broker", "tools"}), ("standalone", {"standalone"}), ("witness", set())]
+)
+def test_the_backup_key_reaches_only_those_that_need_it(mode, readers):
+    objects = render({"mode": mode, "backup": {"secret": "vault"}})
+    found = {
+        (spec["containers"][0]["name"], source["secret"]["items"][0]["path"], source["secret"]["optional"])
+        for spec in pod_specs([item for item in objects if item["kind"] in ("StatefulSet", "Deployment")])
+        for volume in spec["volumes"]
+        for source in volume.get("projected", {}).get("sources", [])
+        if source.get("secret", {}).get("name") == "vault"
+    }
+    assert found == {
+        (name, *file) for name in readers for file in [("backup.key", False), ("backup.credentials", True)]
+    }
 
 
 def test_existing_secrets_are_mounted():

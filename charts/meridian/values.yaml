@@ -205,6 +205,11 @@ existingSecrets:
   admin: "" # admin.token, for the role admin, which mesh.public verifies
   monitor: "" # monitor.token, for the role monitor, which mesh.public verifies
 
+backup:
+  # A Secret for `meridian backup`, with the key backup.key and optionally backup.credentials for the object store. The brokers
+  # and the tools pod get these files in /certs. Keep a copy of the key outside Kubernetes. See docs/guides/back-up-metadata.md.
+  secret: ""
+
 networkPolicy:
   enabled: true
   # The peers that may connect to the public ports. An empty list allows all.

@@ -9,6 +9,10 @@ enum BackupMetrics {
         ("meridian_backup_age_seconds", status.ageMs.map { Double($0) / 1000 }),
         ("meridian_backup_failing", status.problem == nil && status.damage == nil ? 0 : 1),
         ("meridian_backup_holes", Double(status.holes.count)),
+        (
+          "meridian_backup_last_hole_timestamp_seconds",
+          Double(status.holes.last.map { $0.untilMs ?? status.asOfMs } ?? 0) / 1000
+        ),
         ("meridian_backup_backlog_bytes", status.backlogBytes.map { Double($0) } ?? .nan),
       ]
       let labels: [MetricSample.Label] = [.init("cluster", cluster), .init("namespace", status.namespace)]

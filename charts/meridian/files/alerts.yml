@@ -295,6 +295,26 @@ groups:
         annotations:
           action: "An offload policy has no effect, so its data stays on the bookies. Run `meridian doctor` for the reason."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#offloadpolicyineffective'
+      - alert: BackupBehind
+        expr: max by (cluster, namespace) (meridian_backup_age_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          action: "Recent messages cannot be restored. `meridian backup status` shows the reason."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#backupbehind'
+      - alert: BackupFailing
+        expr: max by (cluster, namespace) (meridian_backup_failing) > 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          action: "The backup does not advance, or has damaged objects. `meridian backup status` shows the reason."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#backupfailing'
+      - alert: BackupSkipped
+        expr: time() - max by (cluster, namespace) (meridian_backup_last_hole_timestamp_seconds > 0) < 3600
+        labels: { severity: critical }
+        annotations:
+          action: "The backup has skipped messages. `meridian backup status` shows the period that cannot be restored."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#backupskipped'
       - alert: EtcdNearQuota
         expr: >-
           (max by (cluster) (etcd_mvcc_db_total_size_in_bytes / (etcd_server_quota_backend_bytes > 0))

@@ -144,6 +144,11 @@ projected:
     {{- range $sources }}
     {{- include "meridian.secretSource" (prepend . $) | nindent 4 }}
     {{- end }}
+    {{- if and ($.Values.backup).secret (has $component (list "broker" "standalone")) }}
+    {{- range $file, $isOptional := dict "backup.key" false "backup.credentials" true }}
+    - secret: { name: {{ $.Values.backup.secret | quote }}, optional: {{ $isOptional }}, items: [{ key: {{ $file }}, path: {{ $file }} }] }
+    {{- end }}
+    {{- end }}
     {{- if and $external.url $external.tlsSecret (has $component (list "bookie" "broker" "proxy")) }}
     - secret:
         name: {{ $external.tlsSecret | quote }}

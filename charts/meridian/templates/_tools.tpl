@@ -11,13 +11,14 @@
 {{- end }}
 {{- end }}
 
-{{/* The source of the volume /certs: a client's files, and those with which a broker connects to etcd. */}}
+{{/* The source of the volume /certs: a client's files, and those with which a broker connects to etcd and to its backups. */}}
 {{- define "meridian.toolsCertificates" -}}
 {{- $volume := include "meridian.certificates" (list . "client") | fromYaml }}
 {{- if eq .Values.mode "cluster" }}
   {{- $trust := (include "meridian.metadataFiles" . | fromJson).trust | default "" }}
   {{- range (include "meridian.certificates" (list . "broker") | fromYaml).projected.sources }}
-    {{- if eq (dir $trust) (dir (printf "/certs/%s" (first .secret.items).path)) }}
+    {{- $path := (first .secret.items).path }}
+    {{- if or (eq (dir $trust) (dir (printf "/certs/%s" $path))) (hasPrefix "backup." $path) }}
       {{- $_ := set $volume.projected "sources" (append $volume.projected.sources .) }}
     {{- end }}
   {{- end }}
