@@ -37,7 +37,7 @@ package struct AdminPeers: BrokerPeers {
   package func send(_ request: BrokerRequest, to broker: BrokerSession) async throws -> [UInt8] {
     let timeout: Duration =
       switch request {
-      case .replicationBacklogs, .clients: .seconds(2)
+      case .replicationBacklogs, .backupBacklog, .clients: .seconds(2)
       case .names, .stats, .loan: .seconds(5)
       case .topic, .transactions, .backup: .seconds(30)
       case .elector(let request): request.timeout
