@@ -137,8 +137,11 @@ def test_bases_expire_and_a_deleted_namespace_stays_restorable(broker, vault, na
     eventually(lambda: not vault.manifests()[0].name.startswith(first) and status(admin, name)["windowStartMs"] > start)
     vault.enable(admin, name, "--keep", "1h")
     publish(broker.url, f"{name}/t", [b"new"])
+    covered(admin, name)
     broker.admin("DELETE", f"namespaces/{name}?force=true")
-    (deleted,) = [found["atMs"] for found in vault.series()[0]["deletions"] if "topic" not in found]
+    deletions = vault.series()[0]["deletions"]
+    assert len([found for found in deletions if "topic" not in found]) == 1
+    deleted = min(found["atMs"] for found in deletions)
     vault.restore(admin, name, "--at", datetime.fromtimestamp((deleted - 1) / 1000, UTC).isoformat())
     assert read_all(broker.url, f"{name}/t") == [b"old", b"new"]
     assert broker.admin("GET", f"persistent/{name}/empty/partitions")["partitions"] == 3

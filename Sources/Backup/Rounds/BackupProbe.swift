@@ -45,7 +45,8 @@ struct BackupProbe: Sendable {
     do {
       answer = try await site.send(.probe(policy: policy, pack: pack), to: session)
     } catch {
-      return "it must be running, with a release that has backups: \(error)"
+      let isEarlier: Bool = "\(error)".contains("inter-broker request")
+      return isEarlier ? "its release has no backups; upgrade all brokers first" : "\(error)"
     }
     if let failure = answer.failure {
       return session == nil ? failure : "\(failure); all brokers need the same store and key file"

@@ -153,6 +153,7 @@ package final class BackupService: BackupHost {
   // MARK: Following the policies
 
   private func follow(_ namespace: NamespaceName) {
+    running.withLockedValue { $0[namespace]?.backup }?.policiesChanged()
     let isRunning: Bool = running.withLockedValue { $0[namespace] != nil }
     guard isRunning != (policies.backupPolicy(of: namespace) != nil) else { return }
     guard isRunning else {

@@ -20,6 +20,7 @@ final class NamespaceBackup: Sendable {
   private let site: BackupSite
   private let counts: NIOLockedValueBox<Counts> = NIOLockedValueBox(Counts())
   private let changes: ChangeSignal
+  private let markedAtMs: NIOLockedValueBox<Int64?> = NIOLockedValueBox(nil)
 
   init(_ namespace: NamespaceName, at site: BackupSite) {
     (self.namespace, self.site, changes) = (namespace, site, ChangeSignal(on: site.loop))
@@ -37,6 +38,12 @@ final class NamespaceBackup: Sendable {
     }
     counts.withLockedValue { $0.finished = .max }
     changes.signal()
+  }
+
+  /// A namespace's deletion is dated by its start, because its topics can be gone before the next round.
+  func policiesChanged() {
+    let isMarked: Bool = site.broker.policies.cachedPolicies(for: namespace) == nil
+    markedAtMs.withLockedValue { $0 = isMarked ? $0 ?? WallClock.nowMs() : nil }
   }
 
   /// Starts a round without waiting for the interval, and returns when it has ended or `limit` has passed.
@@ -97,7 +104,7 @@ final class NamespaceBackup: Sendable {
       guard let record = try await site.registry.align(namespace) else { return nil }
       known = record
       if writer?.series != record.series { writer = SeriesWriter(record.series, of: namespace, at: site) }
-      return try await writer?.run(after: record, isDemanded: isDemanded)
+      return try await writer?.run(after: record, isDemanded: isDemanded, markedAtMs: markedAtMs.withLockedValue { $0 })
     } catch {
       if error is SeriesRegistry.Superseded || Task.isCancelled { return .soon }
       await report("\(error)", after: known)

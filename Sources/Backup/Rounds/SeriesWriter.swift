@@ -32,7 +32,8 @@ final class SeriesWriter {
   deinit { journal.stop() }
 
   /// Runs the round that follows `record`.
-  func run(after record: SeriesRecord, isDemanded: Bool) async throws -> Pace {
+  /// - Parameter markedAtMs: when this broker saw the deletion of the namespace begin.
+  func run(after record: SeriesRecord, isDemanded: Bool, markedAtMs: Int64?) async throws -> Pace {
     if let written, written.name != record.head {
       // Another leader has added to the series.
       (self.written, horizon) = (nil, TransactionHorizon(now: .now()))
@@ -43,7 +44,7 @@ final class SeriesWriter {
     guard let policies = try await site.registry.storedPolicies(of: namespace), let policy = policies.backup,
       policy.series == series
     else { throw SeriesRegistry.Superseded() }
-    if policies.isBeingDeleted == true { deletedAtMs = deletedAtMs ?? startedAtMs }
+    if policies.isBeingDeleted == true { deletedAtMs = deletedAtMs ?? markedAtMs ?? startedAtMs }
     let store: SeriesStore = try await site.open(policy)
     let chain = ChainGuard(namespace: namespace, store: store, site: site)
     let record: SeriesRecord = try await chain.checkHead(of: record)

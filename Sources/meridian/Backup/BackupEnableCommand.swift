@@ -57,6 +57,9 @@ struct BackupEnableCommand: AsyncParsableCommand {
     let ms: Int64
 
     init(reading argument: String) throws(InputError) {
+      if let number = UInt(argument) {
+        throw InputError("\(number) is missing a unit", write: "\(number)d or \(number)h")
+      }
       ms = Int64(try DurationText.read(argument, bareNumber: .refused) / .milliseconds(1))
     }
   }
