@@ -9,6 +9,7 @@ struct DeletionNote: Codable, Hashable, Sendable {
   var topic: TopicName
   var id: Int64
   var atMs: Int64
+  var isWithNamespace: Bool = false
 
   var key: String { Self.prefix(of: topic.namespace) + "\(id)" }
 

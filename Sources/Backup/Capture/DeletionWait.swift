@@ -26,7 +26,8 @@ final class DeletionWait: DeletionWitness {
   func willDelete(_ name: TopicName) async throws {
     do {
       guard let id: Int64 = try await save(name) else { return }
-      let note = DeletionNote(topic: name, id: id, atMs: WallClock.nowMs())
+      var note = DeletionNote(topic: name, id: id, atMs: WallClock.nowMs())
+      note.isWithNamespace = try await broker.policies.isMarked(.namespace(name.namespace))
       try await metadata.put(note.key, PolicyJSON.encode(note))
     } catch {
       // Unless it is marked as deleted, the topic serves its clients again.

@@ -40,9 +40,15 @@ package struct RestoreOperation: MeshOperation {
     guard !request.withGrants || region.existing == nil else {
       throw BackupError(.invalid, "--with-grants needs a new namespace, but \(region.namespace) already exists")
     }
-    let reader = CutReader(series: series, scope: try scope(of: series, in: region), loop: loop)
-    let cut: RestoreCut = try await reader.decide()
-    let plan = try RestorePlan(request, of: cut, from: reader, to: region)
+    var plan: RestorePlan
+    do {
+      plan = try await self.plan(series, at: request.atMs ?? region.unfinished?.atMs, in: region)
+    } catch {
+      guard request.atMs == nil, let deleted = error as? DeletedSubject, deleted.isEverything,
+        let timeMs = deleted.restoreAtMs
+      else { throw error }
+      plan = try await self.plan(series, at: timeMs, in: region)
+    }
     try await RestoreTarget(client, namespace: region.namespace).check(plan.order)
     return plan
   }
@@ -63,10 +69,16 @@ package struct RestoreOperation: MeshOperation {
     }
   }
 
-  private func scope(of series: SeriesReader, in region: RestoreRegion) throws -> CutScope {
+  private func plan(_ series: SeriesReader, at timeMs: Int64?, in region: RestoreRegion) async throws -> RestorePlan {
+    let reader = CutReader(series: series, scope: try scope(of: series, at: timeMs, in: region), loop: loop)
+    let cut: RestoreCut = try await reader.decide()
+    return try RestorePlan(request, of: cut, from: reader, to: region)
+  }
+
+  private func scope(of series: SeriesReader, at timeMs: Int64?, in region: RestoreRegion) throws -> CutScope {
     let identity: SeriesIdentity = series.head.series
     let endMs: Int64? = request.isPartial ? series.head.writtenAtMs : series.coverage.windows.last?.throughMs
-    guard let atMs: Int64 = request.atMs ?? region.unfinished?.atMs ?? endMs else {
+    guard let atMs: Int64 = timeMs ?? endMs else {
       throw BackupError(.invalid, "series \(identity.id) has no window yet: its first base is not complete")
     }
     return try CutScope(

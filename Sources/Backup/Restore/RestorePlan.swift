@@ -5,7 +5,7 @@ import MeshOperations
 /// What a restore will create, and what it will lack.
 package struct RestorePlan: OperationPlan {
   package let series: SeriesIdentity
-  /// Whether the time is outside the window.
+  /// Whether the backup may lack messages of that time.
   package let isPartial: Bool
   let reader: CutReader
   let cut: RestoreCut
@@ -14,6 +14,8 @@ package struct RestorePlan: OperationPlan {
   let namespacePolicies: NamespacePolicies?
   private let target: RestoreRegion
   private let saved: [TopicCut]
+  /// The topics that were themselves being restored at that time.
+  private let unfinished: [TopicName]
   private let policies: RestoredPolicies
 
   /// Throws if the backup lacks something that was asked for.
@@ -24,8 +26,10 @@ package struct RestorePlan: OperationPlan {
       withGrants: request.withGrants)
     (self.reader, self.cut, self.target, self.policies) = (reader, cut, target, policies)
     (series, saved) = (reader.series.head.series, try cut.topics())
+    unfinished = saved.map(\.name).filter { cut.survey.unfinishedRestore?.holds($0) == true }
     isPartial =
-      reader.series.coverage.base(for: scope.atMs) == nil || cut.logs.values.contains { $0.survey.gap != nil }
+      reader.series.coverage.base(for: scope.atMs) == nil || !unfinished.isEmpty
+      || cut.logs.values.contains { $0.survey.gap != nil }
     topics = try saved.map {
       try RestoredTopic(
         $0.name.moved(to: target.namespace), partitions: $0.partitions, properties: $0.properties,
@@ -74,17 +78,24 @@ package struct RestorePlan: OperationPlan {
   }
 
   private func requireComplete(for request: RestoreRequest) throws {
-    let (time, deleted): (String, [TopicName: Int64]) = (BackupWindow.time(atMs), cut.deletedTopics)
-    func deletion(of subject: String, _ timeMs: Int64) -> BackupError {
-      BackupError(.invalid, "\(subject) was deleted at \(BackupWindow.time(timeMs)): give an earlier time with --at")
+    let (time, deleted): (String, [TopicName: Int64]) = (BackupWindow.time(atMs), cut.survey.deletions.latest)
+    let named: Set<TopicName> = reader.scope.topics
+    if let timeMs = cut.survey.deletedAtMs, named.isEmpty || cut.logs.isEmpty && deleted.isEmpty {
+      throw deletion(of: "namespace \(series.namespace)", atMs: timeMs, isEverything: true)
     }
-    if let name: TopicName = reader.scope.topics.subtracting(saved.map(\.name)).min() {
-      throw deleted[name].map { deletion(of: "topic \(name)", $0) }
-        ?? BackupError(.invalid, "the backup has no topic \(name) at \(time): 'meridian backup list' shows deletions")
+    if let name: TopicName = named.subtracting(saved.map(\.name)).min() {
+      if let timeMs = deleted[name] {
+        throw deletion(of: "topic \(name)", atMs: timeMs, isEverything: named.count == 1)
+      }
+      throw BackupError(.invalid, "the backup has no topic \(name) at \(time): 'meridian backup list' shows deletions")
     }
-    if let timeMs = cut.survey.deletedAtMs { throw deletion(of: "namespace \(series.namespace)", timeMs) }
     if topics.isEmpty, let last = deleted.max(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
-      throw deletion(of: "the last topic, \(last.key),", last.value)
+      throw deletion(of: "the last topic, \(last.key),", atMs: last.value, isEverything: deleted.count == 1)
+    }
+    if let name: TopicName = unfinished.first, !request.isPartial {
+      throw BackupError(
+        .invalid,
+        "topic \(name) was itself being restored at \(time): choose another time or other topics, or add --partial")
     }
     if let gap: String = gaps.first, !request.isPartial {
       throw BackupError(.damaged, "series \(series.id) lacks entries of \(gap): --partial restores the others")
@@ -97,14 +108,20 @@ package struct RestorePlan: OperationPlan {
     }
   }
 
+  private func deletion(of subject: String, atMs: Int64, isEverything: Bool = false) -> DeletedSubject {
+    DeletedSubject(
+      subject: subject, atMs: atMs, restoreAtMs: reader.series.coverage.lastTime(before: atMs),
+      isEverything: isEverything)
+  }
+
   private var missingData: [Finding] {
     let lagging: [String] = cut.survey.inboundLagMs.filter { !(0...LogSurvey.skewMs).contains($0.value) }.map {
       "\($0.key): \($0.value < 0 ? "unknown" : Humanize.seconds(Double($0.value) / 1000))"
     }
     let lists: [(text: String, items: [String])] = [
       (
-        "These topics had been deleted; an earlier --at restores their messages",
-        cut.deletedTopics.map { "\($0.key.localName), at \(BackupWindow.time($0.value))" }
+        "The messages of topics that had been deleted are not restored",
+        cut.survey.deletions.latest.map { deletion(of: $0.key.localName, atMs: $0.value).description }
       ),
       ("\(series.region) was behind these regions, so their last messages are missing", lagging),
       (
@@ -158,5 +175,19 @@ package struct RestorePlan: OperationPlan {
     let commands: [String] = ["replication enable", "failover run", "namespaces protect", "backup enable"]
     let text = "\(namespace) gets no replication, active region, protection or backup. To set them up, see"
     return findings + [Finding(.operation, .notice, text, items: commands.map { "meridian \($0) --help" })]
+  }
+}
+
+/// What was asked for had been deleted at the time of the restore.
+struct DeletedSubject: Error, CustomStringConvertible {
+  let subject: String
+  let atMs: Int64
+  let restoreAtMs: Int64?
+  /// Whether nothing else was asked for.
+  let isEverything: Bool
+
+  var description: String {
+    "\(subject) was deleted at \(BackupWindow.time(atMs))"
+      + (restoreAtMs.map { ": restore it with --at \(BackupWindow.time($0))" } ?? ", before the backup's window")
   }
 }

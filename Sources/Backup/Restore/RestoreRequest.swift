@@ -4,7 +4,7 @@ import Catalog
 package struct RestoreRequest: Sendable {
   /// A series ID or its beginning.
   package var series: String?
-  /// By default the time of an unfinished restore, or else the end of the window.
+  /// By default the time of an unfinished restore, or else the last time at which the topic or namespace existed.
   package var atMs: Int64?
   /// By default each topic starts where it was trimmed.
   package var sinceMs: Int64?

@@ -56,6 +56,8 @@ final class SeriesWriter {
     if record.progress.isAhead(of: round.clocksMs) { try await chain.leave(record, because: "a clock was set back") }
 
     let notes: [DeletionNote] = try await site.capture.deletions(in: namespace)
+    // Any earlier time must restore the whole namespace, including the topics that needed no further round.
+    for note in notes where note.isWithNamespace { deletedAtMs = min(deletedAtMs ?? .max, note.atMs) }
     var manifest: Manifest = draft(after: record, policies, keepMs: policy.keepMs, notes: notes)
     var nextHorizon: TransactionHorizon = horizon
     let context = SeriesProgress.Context(

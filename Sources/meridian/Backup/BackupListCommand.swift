@@ -43,7 +43,11 @@ struct BackupListCommand: AsyncParsableCommand {
     lines += summary.holes.map { "  Hole:     after \(BackupWindow.time($0.afterMs)): \($0.reason)" }
     lines.append(
       "  Size:     \(Humanize.bytes(Double(summary.bytes))), with \(Humanize.counted(summary.bases, "base"))")
-    return lines + summary.deletions.map { "  Deleted:  \(BackupWindow.time($0.atMs))  \($0.name)" }
+    return lines
+      + summary.deletions.map {
+        "  Deleted:  \(BackupWindow.time($0.atMs))  \($0.name)"
+          + ($0.restoreAtMs.map { ", restore with --at \(BackupWindow.time($0))" } ?? "")
+      }
   }
 }
 

@@ -27,7 +27,10 @@ struct BackupRestoreCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var source: BucketOptions
-  @Option(help: ArgumentHelp("Time to restore (default: the end of the backup's window).", valueName: "time"))
+  @Option(
+    help: ArgumentHelp(
+      "Time to restore (default: the last time in the backup's window at which the namespace or topic existed).",
+      valueName: "time"))
   var at: TimeArgument?
   @Option(
     help: ArgumentHelp(

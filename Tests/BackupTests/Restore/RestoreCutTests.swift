@@ -112,7 +112,7 @@ import Testing
     let before = try await series.restore(at: 1999)
     #expect(try before.labels == ["t": ["first"]] && before.cut.topics().map(\.schemas) == [[schema(0, at: 400)]])
     let between = try await series.restore(at: 2000).cut
-    #expect(try between.topics().isEmpty && between.deletedTopics == [first.id.name: 2000])
+    #expect(try between.topics().isEmpty && between.survey.deletions.latest == [first.id.name: 2000])
     let after = try await series.restore(at: 4000)
     let topic = try #require(try after.cut.topics().first)
     #expect(after.labels == ["t-partition-1": ["second"]] && topic.partitions == 4)

@@ -4,6 +4,8 @@ package struct SeriesSummary: Encodable, Sendable {
     /// A topic or the namespace.
     package let name: String
     package let atMs: Int64
+    /// The last time that restores all of it; nil if no window has one.
+    package let restoreAtMs: Int64?
   }
 
   package private(set) var series: String
@@ -22,11 +24,17 @@ package struct SeriesSummary: Encodable, Sendable {
     (series, namespace, region) = (reader.store.id, "\(reader.head.series.namespace)", reader.head.series.region)
     (windows, holes, bases) = (reader.coverage.windows, reader.coverage.holes, reader.coverage.bases.count)
     var seen: Set<SavedTopicID?> = []
+    var times = DeletionTimes()
     do {
       try await reader.forEachManifest(from: reader.firstNumber) { manifest in
         bytes += manifest.packs.reduce(0) { $0 + $1.size }
-        for deletion in manifest.deletions where seen.insert(deletion.topic).inserted {
-          deletions.append(Deletion(name: deletion.topic?.name.description ?? namespace, atMs: deletion.atMs))
+        for deletion in manifest.deletions.sorted(by: { $0.atMs < $1.atMs }) where seen.insert(deletion.topic).inserted
+        {
+          let startMs: Int64 = deletion.topic.map { times.add($0.name, atMs: deletion.atMs) } ?? deletion.atMs
+          deletions.append(
+            Deletion(
+              name: deletion.topic?.name.description ?? namespace, atMs: deletion.atMs,
+              restoreAtMs: reader.coverage.lastTime(before: startMs)))
         }
         progress(Int(manifest.number - reader.firstNumber + 1), Int(reader.head.number - reader.firstNumber + 1))
         return true

@@ -9,8 +9,9 @@ struct SeriesSurvey: Sendable {
 
   let scope: CutScope
   private(set) var logs: [SavedTopicID: LogSurvey] = [:]
-  /// When a topic or partition of each name was last deleted, up to the time.
-  private(set) var deletedLogs: [TopicName: Int64] = [:]
+  private(set) var deletions: DeletionTimes = .init()
+  /// A restore into the namespace that was unfinished at the time, so that its topics were incomplete.
+  private(set) var unfinishedRestore: RestoreOrder?
   /// Of the namespace, if that was up to the time.
   private(set) var deletedAtMs: Int64?
   private(set) var policies: NamespacePolicies?
@@ -25,13 +26,15 @@ struct SeriesSurvey: Sendable {
 
   mutating func add(_ manifest: Manifest) {
     if isEarlier(manifest) { (policies, inboundLagMs) = (manifest.policies ?? policies, manifest.inboundLagMs) }
-    for deletion in manifest.deletions where deletion.atMs <= scope.atMs || isPast(manifest) {
+    let order: RestoreOrder? = manifest.policies?.restore
+    if isEarlier(manifest) || order?.startedAtMs ?? .max <= scope.atMs { unfinishedRestore = order }
+    for deletion in manifest.deletions.sorted(by: { $0.atMs < $1.atMs })
+    where deletion.atMs <= scope.atMs || isPast(manifest) {
       guard let topic: SavedTopicID = deletion.topic else {
-        deletedAtMs = deletion.atMs
+        deletedAtMs = min(deletedAtMs ?? .max, deletion.atMs)
         continue
       }
-      deleted.insert(topic)
-      deletedLogs[topic.name] = max(deletion.atMs, deletedLogs[topic.name] ?? .min)
+      if deleted.insert(topic).inserted, scope.includes(topic.name) { deletions.add(topic.name, atMs: deletion.atMs) }
     }
   }
 
@@ -78,7 +81,7 @@ struct SeriesSurvey: Sendable {
     var (record, schemas): (Record?, SchemaSurvey) = (earlier[name], SchemaSurvey())
     if let next: Record = later[name] {
       schemas.add(next.metadata.schemas, of: next.manifest, isEarlier: false)
-      if record?.metadata.atMs ?? .max < deletedLogs[name] ?? deletedLogs[name.partition(0)] ?? .min { record = nil }
+      if record?.metadata.atMs ?? .max < deletions.latest(of: name) ?? .min { record = nil }
     }
     // A deletion removes the schemas before the topic.
     if let record, !record.metadata.schemas.isEmpty {

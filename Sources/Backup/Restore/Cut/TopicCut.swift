@@ -25,8 +25,12 @@ struct TopicCut: Sendable {
     (self.name, policies) = (name, metadata?.policies?.effective)
     partitions = isWhole ? 0 : max(needed, metadata?.partitions ?? 0)
     properties = (isWhole ? logs.first?.survey.state?.properties : metadata?.properties) ?? [:]
+    // A namespace's records are deleted after its logs.
+    guard !ids.isEmpty || cut.survey.deletedAtMs == nil else { return nil }
     // A schema can be uploaded before its topic is used, and can outlive it.
-    guard isWhole || partitions > 0 || !schemas.isEmpty && cut.deletionTime(of: name) == nil else { return nil }
+    guard isWhole || partitions > 0 || !schemas.isEmpty && cut.survey.deletions.latest(of: name) == nil else {
+      return nil
+    }
   }
 }
 
@@ -37,18 +41,5 @@ extension RestoreCut {
     return try survey.catalogNames.filter { $0.partition == nil }.union(ids.keys).sorted().compactMap {
       try TopicCut($0, logs: ids[$0] ?? [], in: self)
     }
-  }
-
-  fileprivate func deletionTime(of name: TopicName) -> Int64? {
-    survey.deletedLogs[name] ?? survey.deletedLogs[name.partition(0)]
-  }
-
-  /// When each topic that is not restored was deleted. For a partitioned topic, it is its first deleted partition.
-  var deletedTopics: [TopicName: Int64] {
-    let restored: Set<TopicName> = Set(logs.keys.map(\.name))
-    let gone: [TopicName: Int64] = survey.deletedLogs.filter {
-      survey.scope.includes($0.key) && !restored.contains($0.key)
-    }
-    return Dictionary(gone.map { ($0.key.partitionedTopic, $0.value) }, uniquingKeysWith: min)
   }
 }
