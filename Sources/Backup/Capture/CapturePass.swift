@@ -148,7 +148,8 @@ final class CapturePass: Sendable {
 
   private func note(_ outcome: TopicCapture.Outcome, of name: TopicName) {
     note { report in
-      report.limitCoverage(to: outcome.coveredThroughMs)
+      // A time from a faster clock does not say how far the topic is behind.
+      report.limitCoverage(to: outcome.coveredThroughMs.flatMap { $0 == .max || $0 <= WallClock.nowMs() ? $0 : nil })
       report.hasMore = report.hasMore || outcome.hasMore
       if let open = outcome.undecided, report.startedAtMs - open.storedAtMs > 2 * interval.milliseconds {
         report.obstacle = report.obstacle ?? "transaction \(open.id) is open in topic \(name)"

@@ -39,10 +39,15 @@ final class DeletionWait: DeletionWitness {
   }
 
   func willDelete(_ namespace: NamespaceName) async throws {
-    // The window must reach the last messages, and the deletions must be recorded.
-    await requestRound(namespace)
+    var ends: Set<Int64?> = []
     do {
-      try await wait(in: namespace) { try await metadata.keys(prefix: DeletionNote.prefix(of: namespace)).isEmpty }
+      try await broker.ownership?.settle(namespace)
+      // The window's second advance comes from a round that began after this call, whatever the clocks say.
+      try await wait(in: namespace) {
+        let record: SeriesRecord? = try await SeriesRegistry(policies: broker.policies).align(namespace)
+        ends.insert(record?.progress.coverage.restorableThroughMs)
+        return ends.count > 2
+      }
     } catch {
       throw BrokerError.notReady("The deletion of namespace \(namespace) is waiting for its backup: \(error)")
     }
@@ -77,7 +82,7 @@ final class DeletionWait: DeletionWitness {
     while broker.policies.backupPolicy(of: namespace) != nil, try await !isDone() {
       guard .now() < deadline else { throw BrokerError.notReady("no round of the backup has finished in time") }
       if .now() >= nextRequest {
-        nextRequest = .now() + .seconds(1)
+        nextRequest = .now() + .milliseconds(250)
         Task(on: topics.group.next()) { await self.requestRound(namespace) }
       }
       try await pause(for: .milliseconds(25))

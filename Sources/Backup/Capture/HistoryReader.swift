@@ -59,7 +59,7 @@ struct HistoryReader: Sendable {
     let read: LogEntries = exchange(&run.entries, with: [])
     for index in read.indices {
       if let stamp: TransactionStamp = read.withBytes(at: index, { TransactionStamp($0) }) {
-        guard !stamp.isVoid, topic.backup.mayHaveCommitted(stamp.id),
+        guard topic.backup.mayHaveCommitted(stamp, at: read.label(at: index).position),
           !stamp.isRecord || Self.isIntentOrCommit(read[index].payload)
         else { continue }
         run.hasTransactions = true

@@ -220,6 +220,9 @@ package final class BundleOwnership: Sendable {
     return ranges.isEmpty ? nil : Holding(ranges: ranges, lastGain: session.flatMap { map.gains[name]?[$0] })
   }
 
+  /// Gives every bundle an owner. The leader does not do that for a namespace that is marked as deleted.
+  package func settle(_ namespace: NamespaceName) async throws { try await tables.settle(namespace) }
+
   /// The other broker that has a topic or is getting it, as far as is known without asking.
   package func successor(of topic: TopicName) -> BrokerSession? {
     let map = watch.map

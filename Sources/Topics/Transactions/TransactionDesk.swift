@@ -153,7 +153,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
         }
         // The backup must not save the intents and the commit marker of a transaction that did not take effect.
         if outcome != .committed, outcome == .void || part.marker?.record.outcome == .committed,
-          topic.log.hasBackupMark
+          !part.intents.isEmpty, part.firstMessage == nil, topic.log.hasBackupMark
         {
           buffer.correct(id, to: outcome, throughLedger: topic.log.lastConfirmed.ledgerID)
         }

@@ -30,6 +30,7 @@ import Topics
       profile.keys = [nil, .trimmed, .compactedLate].randomElement(using: &random) ?? nil
       profile.quorum = Bool.random(using: &random) ? ReplicationQuorum(regions: 2, maxLagMs: 5) : nil
       (profile.isReadyForFailover, profile.sleepsThroughEpochs) = (.random(using: &random), .random(using: &random))
+      profile.backup = Bool.random(using: &random) ? BackupStanding(series: -5, base: 3) : nil
       page.entries[random.next()] = IdlePage.Entry(
         profile: profile, summary: IdleSummary(storageSize: .random(in: 0...1 << 40, using: &random)).packed,
         isEverDue: .random(using: &random))
