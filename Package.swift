@@ -300,9 +300,8 @@ let targets: [Target] = [
   tests(
     "Backup",
     [
-      "Access", "Catalog", "JSONCoding", "LogModel", "MeshOperations", "ObjectStore", "Ownership", "PulsarWire",
-      "Schemas",
-      "Statistics", "Subscriptions", "Transactions", "Verification",
+      "Access", "Catalog", "JSONCoding", "Ledgers", "LogModel", "MeshOperations", "ObjectStore", "Ownership",
+      "PulsarWire", "Schemas", "Statistics", "Subscriptions", "Topics", "Transactions", "Verification",
     ]
       + ground),
   tests("Offload", ["Checksums", "Ledgers", "ObjectStore", "TopicLog"] + ground),

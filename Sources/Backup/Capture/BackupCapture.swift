@@ -15,6 +15,8 @@ final class BackupCapture: Sendable {
     var commit: Task<Void, Never>?
     /// When a round last saved everything.
     var caughtUpAt: NIODeadline = .now()
+    /// Since when the unsaved data has been a threat to a disk.
+    var crowdedSince: NIODeadline?
   }
 
   private let broker: Broker
@@ -96,17 +98,29 @@ final class BackupCapture: Sendable {
   private func reasonToSkip(_ relief: BacklogRelief) async -> BackupProgress.Interruption? {
     guard let policy: BackupPolicy = broker.policies.backupPolicy(of: relief.namespace) else { return nil }
     let isStalled: Bool = .now() - update(relief.namespace) { $0.caughtUpAt } > TimeAmount(interval * 2)
-    guard isStalled || policy.maxBacklogBytes != nil else { return nil }
     let own: Int64 = await topics.backlogBytes(in: relief.namespace)
     if let limit: Int64 = policy.maxBacklogBytes {
       // The sum can exceed the limit only if some broker exceeds its even share.
       let share: Int64 = limit / Int64(1 + (broker.ownership?.others.count ?? 0))
       if own > limit { return .backlogLimit }
       if own > share, await own + relief.othersBacklog() > limit { return .backlogLimit }
-      if own > share / 4, !isStalled { Task(on: topics.group.next()) { await self.requestRound(relief.namespace) } }
+      if own > share / 4, !isStalled { hurry(relief.namespace) }
     }
-    guard isStalled, let allowance: Int64 = BacklogRelief.diskAllowance(of: broker.bookies) else { return nil }
-    return await own + relief.pinnedBytes() > allowance ? .diskSpace : nil
+    guard let allowance: Int64 = BacklogRelief.diskAllowance(of: broker.bookies) else { return nil }
+    let held: Int64 = await own + relief.pinnedBytes()
+    let since: NIODeadline? = update(relief.namespace) { standing in
+      standing.crowdedSince = held > allowance / 4 ? standing.crowdedSince ?? .now() : nil
+      return standing.crowdedSince.map { max($0, standing.caughtUpAt) }
+    }
+    guard let since else { return nil }
+    // A working store gets the chance to take the data first.
+    if held > allowance, isStalled || .now() - since > .seconds(3) { return .diskSpace }
+    if !isStalled { hurry(relief.namespace) }
+    return nil
+  }
+
+  private func hurry(_ namespace: NamespaceName) {
+    Task(on: topics.group.next()) { await self.requestRound(namespace) }
   }
 
   // MARK: Deletions

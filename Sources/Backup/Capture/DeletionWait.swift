@@ -31,7 +31,9 @@ final class DeletionWait: DeletionWitness {
       try await metadata.put(note.key, PolicyJSON.encode(note))
     } catch {
       // Unless it is marked as deleted, the topic serves its clients again.
-      if let topic: Topic = topics.loaded(name) { await topics.unload(topic) }
+      if let topic: Topic = topics.loaded(name), await topic.eventLoop.perform({ Self.sealIfClosed(topic) }) {
+        await topics.unload(topic)
+      }
       throw BrokerError.notReady(
         "Topic \(name) cannot be deleted until it is backed up: \(error). Check `meridian backup status "
           + "\(name.namespace)` and try again, or disable the backup")
@@ -44,8 +46,7 @@ final class DeletionWait: DeletionWitness {
       try await broker.ownership?.settle(namespace)
       // The window's second advance comes from a round that began after this call, whatever the clocks say.
       try await wait(in: namespace) {
-        let record: SeriesRecord? = try await SeriesRegistry(policies: broker.policies).align(namespace)
-        ends.insert(record?.progress.coverage.restorableThroughMs)
+        ends.insert(try await record(of: namespace)?.progress.coverage.restorableThroughMs)
         return ends.count > 2
       }
     } catch {
@@ -61,6 +62,7 @@ final class DeletionWait: DeletionWitness {
       if broker.policies.isBeingDeleted(name), BackupStanding(log)?.isSaved != false { return BackupProgress(log)?.id }
     }
     guard let topic: Topic = try await topics.visit(name) else { return nil }
+    try await requireWorkingBackup(of: topic)
     await topic.eventLoop.perform { topic.backup.seal() }
     topic.eventLoop.scheduleTask(in: Self.sealTime) { [weak self, weak topic] in
       if let self, let topic { Task(on: topic.eventLoop) { await self.topics.unload(topic) } }
@@ -68,6 +70,32 @@ final class DeletionWait: DeletionWitness {
     try await wait(in: name.namespace) { try await topic.eventLoop.submit { try Self.isSaved(topic) }.get() }
     guard try await topic.log.confirmOwnership() else { throw BrokerError.notReady("another broker has taken it") }
     return await topic.eventLoop.perform { topic.backup.progress?.id }
+  }
+
+  /// While rounds report a problem, the clients stay connected until a round has advanced this topic.
+  private func requireWorkingBackup(of topic: Topic) async throws {
+    let namespace: NamespaceName = topic.name.namespace
+    let before: Position? = await topic.eventLoop.perform {
+      topic.state == .closed ? nil : topic.backup.progress?.position
+    }
+    guard let before, try await record(of: namespace)?.problem != nil else { return }
+    try await wait(in: namespace) {
+      try await topic.eventLoop.submit {
+        guard try !Self.isSaved(topic), let now: BackupProgress = topic.backup.progress else { return true }
+        let isCurrent: Bool = now.position >= topic.backup.decided.through && topic.transactions.hasUndecided
+        return isCurrent || now.position > before && now.interruption == nil
+      }.get()
+    }
+  }
+
+  private func record(of namespace: NamespaceName) async throws -> SeriesRecord? {
+    try await SeriesRegistry(policies: broker.policies).align(namespace)
+  }
+
+  /// The deleter may have closed the topic itself, and only a sealed topic then closes its log.
+  private static func sealIfClosed(_ topic: Topic) -> Bool {
+    if topic.state == .closed { topic.backup.seal() }
+    return topic.state == .closed
   }
 
   private static func isSaved(_ topic: Topic) throws -> Bool {
