@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import subprocess
 
 import pytest
 
@@ -121,13 +122,13 @@ def test_doctor_names_protection_when_a_disk_is_full(region, tmp_path):
 
 
 @V0_3_0.required
-def test_an_earlier_release_refuses_the_namespace_until_it_is_unprotected(region):
+def test_an_earlier_release_does_not_start_while_a_namespace_is_protected(region):
     topic = "persistent/public/safe/t"
     region.stop()
-    region.start(binary=V0_3_0.binary)
-    for path in (topic, f"{topic}/truncate", "namespaces/public/safe", "namespaces/public/safe/retention"):
-        region.admin("DELETE", f"{path}?force=true", ok=range(400, 600))
-    region.stop()
+    ports = [f"--pulsar-port={region.pulsar_port}", f"--admin-port={region.admin_port}"]
+    command = [V0_3_0.binary, "standalone", "--data", region.directory / "data", "--bind-address=127.0.0.1", *ports]
+    ended = subprocess.run(command, capture_output=True, text=True, timeout=60)
+    assert ended.returncode != 0 and "namespace protection needs a later release" in ended.stdout + ended.stderr
     region.start()
     region.admin("POST", f"{topic}/trim")
     cli(region, "topics", "create-subscription", "public/safe/t", "-s", "s", "--messageId", "earliest")

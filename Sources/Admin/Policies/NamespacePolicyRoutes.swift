@@ -33,6 +33,7 @@ struct NamespacePolicyRoutes {
         case "persistence/bookieAffinity":
           let persistence = try await policies.policies(for: try request.namespace).persistence
           warning = try await services.shortage(of: request.value(BookieAffinityGroup.self, endpoint.path), persistence)
+        case "protection": try await services.requireProtectingBrokers(for: request.namespace)
         case "offloadPolicies": offload = try await services.authorizedNamespaceOffloadPolicy(request)
         case "isAllowAutoUpdateSchema": try await services.storeReplicatorExemption(request)
         case "backup":
@@ -51,7 +52,7 @@ struct NamespacePolicyRoutes {
           $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
         if endpoint.path == "protection" {
-          try await services.sources.member?.policyUpdater.policiesChanged(request.namespace)
+          try await services.protectionChanged(in: request.namespace)
         }
         if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
         if endpoint.path == "retention" { return try await services.quotaOrRetentionChanged(in: request.namespace) }
@@ -77,6 +78,7 @@ struct NamespacePolicyRoutes {
           endpoint.clear(&$0, cluster)
           $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
+        if endpoint.path == "protection" { try await services.protectionChanged(in: request.namespace) }
         return .noContent
       }
     }

@@ -53,7 +53,9 @@ struct NamespaceRoutes {
         warning = try await services.shortage(of: affinity, body.persistence)
       }
       if let offload = body.offloadPolicies { try await services.authorize(offload: offload, request) }
+      if body.protection != nil { try await services.requireProtectingBrokers(for: request.namespace) }
       try await policies.createNamespace(try request.namespace, body)
+      if body.protection != nil { try await services.protectionChanged(in: request.namespace) }
       if body.offloadPolicies != nil, warning == nil {
         warning = try await services.offloadPolicyChanged(in: request.namespace)
       }

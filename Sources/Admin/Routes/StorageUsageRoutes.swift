@@ -17,7 +17,7 @@ struct StorageUsageRoutes {
   private func usage(of namespace: NamespaceName) async throws -> StorageUsage {
     let own: PersistencePolicies? = try await services.policies.policies(for: namespace).persistence
     var usage: StorageUsage = StorageUsage()
-    usage.replicas = (own ?? services.configuration.defaults.persistence).bookkeeperWriteQuorum
+    usage.replicas = own?.bookkeeperWriteQuorum ?? services.configuration.writeQuorum
     for (broker, topics) in await services.statsByBroker() {
       if topics == nil { usage.missingBrokers.append(broker) }
       for (name, stats) in topics ?? [:] where name.namespace == namespace && name.isPersistent {

@@ -33,6 +33,8 @@ struct BrokerRole: Sendable {
       over: configuration.choosingFreePorts(group: group), metadata: metadata, logger: logger)
     let configuration: StandaloneConfiguration = dynamic.current
     try await RegionName.record(configuration.clusterName, in: metadata, logger: logger)
+    // A crash may have interrupted a change of protection.
+    try await ProtectionGate.update(of: configuration.clusterName, in: metadata)
     if configuration.startsClosed { try await ClientGate.closeIfNew(metadata, logger: logger) }
     let doorkeeper = try configuration.accessSettings.start(in: parts, logger: logger)
     for line in StartNotice.warnings(configuration) + SecurityWarnings.all(in: configuration) {

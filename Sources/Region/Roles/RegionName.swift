@@ -1,3 +1,4 @@
+import Admin
 import Catalog
 import Inputs
 import MetadataStore
@@ -6,7 +7,7 @@ import Telemetry
 
 /// The region's name in its metadata. A broker with another name would serve topics without replicating them.
 package enum RegionName {
-  private static let key: String = "/region/name"
+  private static let key: String = ProtectionGate.nameKey
 
   /// What the metadata of an earlier release, which has no recorded name, says about the name.
   struct Evidence {
@@ -80,10 +81,11 @@ package enum RegionName {
           + "region's brokers first")
     }
     try await metadata.put(key, Array(name.utf8))
+    try await ProtectionGate.update(of: name, in: metadata)
   }
 
   private static func recorded(in metadata: any MetadataStore) async throws -> String? {
-    try await metadata.get(key).map { String(decoding: $0.value, as: UTF8.self) }
+    try await metadata.get(key).map(ProtectionGate.regionName)
   }
 
   private static func evidence(in metadata: any MetadataStore) async throws -> Evidence {
