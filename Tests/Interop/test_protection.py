@@ -2,12 +2,13 @@
 
 import contextlib
 import json
+import signal
 import subprocess
 
 import pytest
 
 from meridian import BINARY, Region, eventually
-from processes import run
+from processes import Cluster, run
 from releases import V0_3_0
 from test_topic_lifecycle import joined
 
@@ -136,3 +137,21 @@ def test_an_earlier_release_does_not_start_while_a_namespace_is_protected(region
     region.stop()
     region.start(binary=V0_3_0.binary)
     assert region.admin("GET", f"{topic}/stats")["subscriptions"]["s"]["msgBacklog"] == 1
+
+
+@V0_3_0.required
+def test_protection_needs_every_broker_to_be_upgraded(tmp_path):
+    cluster, protect = Cluster(tmp_path), ("POST", "namespaces/public/default/protection", {"keepSeconds": 60})
+    cluster.commands[1][0] = V0_3_0.binary
+    with cluster:
+        eventually(lambda: len(cluster.admin("GET", "brokers/us")) == 2)
+        assert "upgrade all brokers first" in cluster.call(*protect).text
+        cluster.end(1, signal.SIGTERM)
+        cluster.commands[1][0] = BINARY
+        cluster.start(1)
+        eventually(cluster.serves)
+        cluster.admin("PUT", "persistent/public/default/t")
+        eventually(lambda: cluster.call(*protect).ok)
+        for broker in 0, 1:
+            answer = cluster.call("DELETE", "persistent/public/default/t?force=true", at=broker)
+            assert answer.json()["code"] == "namespaceProtected"

@@ -80,6 +80,9 @@ struct ProtectionDrill {
         case .expire: _ = try await admin.expireMessages(through: .latest, isExcluded: false, of: name, on: Self.topic)
         }
       }
+      for other in try await admin.durableSubscriptions(of: Self.topic) where other != Application.subscription {
+        if other != name { try await admin.skipAll(of: other, on: Self.topic) }
+      }
       try await broker.operations.truncateTopic(Self.topic)
     }
   }
