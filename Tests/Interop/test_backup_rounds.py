@@ -42,6 +42,10 @@ def name(broker):
     broker.admin("DELETE", f"namespaces/{name}/backup", ok=(204, 404))
 
 
+def iso(ms):
+    return datetime.fromtimestamp(ms / 1000, UTC).isoformat()
+
+
 def status(admin, name):
     return requests.get(f"{admin}/meridian/v1/namespaces/{name}/backup", timeout=30).json()
 
@@ -142,7 +146,7 @@ def test_bases_expire_and_a_deleted_namespace_stays_restorable(broker, vault, na
     deletions = vault.series()[0]["deletions"]
     assert len([found for found in deletions if "topic" not in found]) == 1
     deleted = min(found["atMs"] for found in deletions)
-    vault.restore(admin, name, "--at", datetime.fromtimestamp((deleted - 1) / 1000, UTC).isoformat())
+    vault.restore(admin, name, "--at", iso(deleted - 1))
     assert read_all(broker.url, f"{name}/t") == [b"old", b"new"]
     assert broker.admin("GET", f"persistent/{name}/empty/partitions")["partitions"] == 3
 
@@ -181,6 +185,38 @@ def test_an_idle_namespace_writes_nothing_until_a_policy_changes(broker, vault, 
     covered(admin, name)
     vault.restore(admin, f"{name}-copy")
     assert broker.admin("GET", f"persistent/{name}-copy/t/maxProducers") == 7
+
+
+@drill
+def test_disable_releases_a_pending_deletion(broker, vault, name, tmp_path):
+    admin = broker.admin_url
+    vault.enable(admin, name)
+    covered(admin, name)
+    vault.path.rename(tmp_path / "unmounted")
+    vault.path.mkdir()
+    eventually(lambda: "nothing of the series" in status(admin, name)["problem"])
+    publish(broker.url, f"{name}/t", [b"a"])
+    broker.admin("DELETE", f"namespaces/{name}?force=true", ok=(503,))
+    run("backup", "disable", name, "--admin-url", admin)
+    broker.admin("DELETE", f"namespaces/{name}?force=true", ok=(204, 404))
+    broker.admin("PUT", f"namespaces/{name}")
+
+
+@drill
+def test_a_policy_that_was_removed_just_before_a_kill_is_not_restored(vault, tmp_path):
+    name = "public/default"
+    with OffloadingRegion(tmp_path / "a") as region:
+        admin = region.start().admin_url
+        region.admin("PUT", f"persistent/{name}/t")
+        region.admin("POST", f"persistent/{name}/t/maxProducers", 7)
+        vault.enable(admin, name)
+        before = covered(admin, name)["windowEndMs"]
+        region.admin("DELETE", f"persistent/{name}/t/maxProducers")
+        region.kill()
+        after = covered(region.start().admin_url, name)["windowEndMs"]
+        for time_ms, value in (before, 7), (after, None):
+            vault.restore(admin, f"public/{time_ms}", "--at", iso(time_ms))
+            assert region.admin("GET", f"persistent/public/{time_ms}/t/maxProducers") == value
 
 
 @drill
@@ -242,6 +278,8 @@ def test_an_earlier_release_refuses_the_namespace_until_disable(vault, tmp_path)
         publish(region.url, f"{name}/t", [b"a"])
         region.stop()
         region.start(binary=V0_3_0.binary).admin("POST", f"namespaces/{name}/messageTTL", 1, ok=(400, 404, 500))
+        for method, path in ("PUT", f"namespaces/{name}"), ("DELETE", f"namespaces/{name}"), ("DELETE", f"persistent/{name}/t"):
+            region.admin(method, f"{path}?force=true", ok=range(400, 600))
         region.stop()
         run("backup", "disable", name, "--admin-url", region.start().admin_url)
         eventually(lambda: "backup" not in str(region.admin("GET", f"persistent/{name}/t/internalStats")["cursors"]))
