@@ -52,7 +52,8 @@ final class MetadataJournal: Sendable {
   }
 
   /// Returns the packs with the changes since ``didRecord()``, or with everything if `base` is new. Calls must not overlap.
-  func save(into series: SeriesStore, base: Int64) async throws -> [PackReference] {
+  /// - Parameter atMs: dates a copy of everything. The round must cover this time, or its window would end without the copy.
+  func save(into series: SeriesStore, base: Int64, atMs: Int64) async throws -> [PackReference] {
     if !state.withLockedValue({ $0.isWatching }) { try await watch() }
     try await readChanges()
     let changes: PackBuilder = state.withLockedValue { $0.changes }
@@ -66,7 +67,7 @@ final class MetadataJournal: Sendable {
     }
     if state.withLockedValue({ exchange(&$0.scannedBase, with: base) }) != base {
       do {
-        let packs: [PackReference] = try await scan(into: series)
+        let packs: [PackReference] = try await scan(into: series, atMs: atMs)
         state.withLockedValue { $0.packs += packs }
       } catch {
         rescan()
@@ -125,8 +126,7 @@ final class MetadataJournal: Sendable {
     }
   }
 
-  private func scan(into series: SeriesStore) async throws -> [PackReference] {
-    let atMs: Int64 = WallClock.nowMs()
+  private func scan(into series: SeriesStore, atMs: Int64) async throws -> [PackReference] {
     var found: [TopicName: [Source]] = [:]
     for source in Source.allCases {
       for key in try await policies.metadata.keys(prefix: source.prefix(namespace)) {

@@ -87,7 +87,11 @@ final class SeriesWriter {
     async -> (round: RoundOutcome, hasMetadata: Bool)
   {
     var (metadata, failure): ([PackReference], String?) = ([], nil)
-    do { metadata = try await journal.save(into: store, base: record.progress.base) } catch { failure = "\(error)" }
+    do {
+      metadata = try await journal.save(into: store, base: record.progress.base, atMs: startedAtMs - 1)
+    } catch {
+      failure = "\(error)"
+    }
     let order = CaptureOrder(
       namespace: namespace, series: series, round: Chance.number(in: 1...UInt64(1) << 53), base: record.progress.base,
       isBaseRunning: record.progress.baseStartedAtMs != nil)
