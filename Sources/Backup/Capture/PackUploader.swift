@@ -47,7 +47,9 @@ final class PackUploader: Sendable {
         return (before, state.pack.size)
       }
       memory.charge(size - before)
-      guard size >= min(PackBuilder.targetSize, max(Self.smallestPack, 4 * memory.spare)) else { return }
+      // Open packs must never use up the budget, because the reads that would fill them wait for it.
+      let isExhausted: Bool = memory.bytesInUse >= memory.limit
+      guard isExhausted || size >= min(PackBuilder.targetSize, max(Self.smallestPack, 4 * memory.spare)) else { return }
       upload()
       try await awaitUploads(leaving: 2 * memory.spare >= size ? Self.mostUploads - 1 : 0)
     }

@@ -36,6 +36,7 @@ final class RescueRegion: @unchecked Sendable {
     let bucket: BackupBucket = try Vault(stage, objects: promise.objects).bucket()
     var request = RestoreRequest()
     (request.series, request.atMs, request.into) = (promise.status.series, atMs, namespace)
+    request.omitsRestricted = true
     let isDisturbed: Bool = stage.dice.percent(40)
     var failure: String? = try run(request, from: bucket, isDisturbed: isDisturbed)
     for _ in 0..<(isDisturbed ? 5 : 0) where failure != nil {

@@ -35,6 +35,7 @@ struct RestoreCheck {
 
   private func surplus(in copy: Chronicle.Log) -> String? {
     for message in copy.messages {
+      if !message.content.regions.isEmpty { return "has \(message), which is for \(message.content.regions)" }
       // Transactions reach beyond the cut.
       if message.content.stampMs > atMs, message.number ?? 0 < History.firstPosting {
         return "has the later \(message)"
@@ -82,7 +83,7 @@ struct RestoreCheck {
   private var mayWithdraw: Bool { witness?.story.election != nil }
 
   private func wasStored(_ message: SeenMessage) -> Bool {
-    !message.mayBeWithdrawn && message.seenAtMs <= times.lowerBound
+    !message.mayBeWithdrawn && message.content.regions.isEmpty && message.seenAtMs <= times.lowerBound
   }
 
   /// Late messages can lose in a table, and chunks can be incomplete.

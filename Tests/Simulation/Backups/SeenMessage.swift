@@ -11,6 +11,7 @@ final class SeenMessage: CustomStringConvertible {
     let sequenceID: UInt64
     let publishTimeMs: Int64
     let deliverAtTimeMs: Int64?
+    let regions: [String]
     let schemaVersion: ByteBuffer?
     let chunk: Int32?
     let chunks: Int32?
@@ -55,7 +56,8 @@ final class SeenMessage: CustomStringConvertible {
     var content = Content(
       stampMs: broker.brokerTimestampMs ?? 0, producer: metadata.producerName, sequenceID: metadata.sequenceID,
       publishTimeMs: metadata.publishTimeMs, deliverAtTimeMs: metadata.deliverAtTimeMs,
-      schemaVersion: metadata.schemaVersion, chunk: metadata.chunkID, chunks: metadata.numChunksFromMessage,
+      regions: metadata.replicateTo, schemaVersion: metadata.schemaVersion, chunk: metadata.chunkID,
+      chunks: metadata.numChunksFromMessage,
       key: metadata.partitionKey, eventTimeMs: metadata.eventTimeMs, properties: metadata.properties,
       payload: header.payload)
     guard let count = metadata.numMessagesInBatch else {
