@@ -72,7 +72,10 @@ class Bench:
         return [f"--key-file={self.directory}/key", f"--endpoint={endpoint or self.store.url}"]
 
     def enable(self, region: OffloadingRegion, endpoint: str = "") -> str:
-        url = f"s3://{self.store.bucket()}/backup"
+        bucket = self.store.bucket()
+        # SeaweedFS allocates a bucket's volumes at its first write.
+        self.store.s3.put_object(Bucket=bucket, Key="ready", Body=b"1")
+        url = f"s3://{bucket}/backup"
         run("backup", "enable", NAMESPACE, "--to", url, *self.access(endpoint), "--admin-url", region.admin_url)
         return url
 
