@@ -13,6 +13,7 @@ import Testing
     edit(&metadata)
     var entry = ByteBuffer()
     EntryEncoder.encode(metadata, payload: ByteBuffer(string: text), into: &entry)
+    entry.writeString(text)
     return entry
   }
 
