@@ -91,8 +91,8 @@ def saved(tmp_path_factory):
     directory = tmp_path_factory.mktemp("saved")
     saved = types.SimpleNamespace(vault=Vault(directory))
     settings = QUICK | {"maxMessageSize": 100_000, "transactionCoordinatorEnabled": "true"}
-    with OffloadingRegion(directory / "source", **settings) as source, contextlib.closing(source.client()) as client:
-        source.start()
+    with OffloadingRegion(directory / "source", **settings) as source:
+        client = source.start().client()
         source.admin("PUT", "clusters/denied", {"serviceUrl": source.admin_url, "brokerServiceUrl": source.url})
         source.admin("PUT", "tenants/acme", {"allowedClusters": [source.name]})
         source.admin("PUT", "namespaces/acme/shop", {"message_ttl_in_seconds": 200_000, "max_consumers_per_topic": 9})
@@ -119,7 +119,7 @@ def saved(tmp_path_factory):
 
 
 def started(directory, name):
-    region = OffloadingRegion(directory, ttlDurationDefaultInSeconds=1)
+    region = OffloadingRegion(directory, ttlDurationDefaultInSeconds=1, backlogQuotaDefaultLimitSecond=1)
     region.name = name
     return region.start()
 

@@ -23,7 +23,7 @@ package struct RestorePlan: OperationPlan {
     let (scope, isNew): (CutScope, Bool) = (reader.scope, target.existing == nil)
     let policies = RestoredPolicies(
       saved: cut.survey.policies ?? NamespacePolicies(), sourceRegion: scope.source.region, targetRegion: target.name,
-      withGrants: request.withGrants)
+      withGrants: request.withGrants, overridesAgeQuota: target.hasAgeQuota)
     (self.reader, self.cut, self.target, self.policies) = (reader, cut, target, policies)
     (series, saved) = (reader.series.head.series, try cut.topics())
     unfinished = saved.map(\.name).filter { cut.survey.unfinishedRestore?.holds($0) == true }

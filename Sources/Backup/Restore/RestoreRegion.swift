@@ -10,6 +10,8 @@ struct RestoreRegion: Sendable {
   let unfinished: RestoreOrder?
   /// The namespace's policies; nil if the restore creates it, or has created it.
   let existing: NamespacePolicies?
+  /// Whether a backlog quota by age would apply to the restored topics.
+  let hasAgeQuota: Bool
 
   init(_ client: AdminClient, namespace: NamespaceName) async throws {
     let settings: [String: String] = try await client.get("/admin/v2/brokers/configuration/runtime")
@@ -21,6 +23,10 @@ struct RestoreRegion: Sendable {
     let order: RestoreOrder? = try await RestoreTarget(client, namespace: namespace).unfinished()
     unfinished = order
     existing = order != nil && order?.topics == nil ? nil : try await Self.policies(of: namespace, in: client)
+    let (own, defaultSeconds): (BacklogQuota?, Int?) = (
+      existing?.backlogQuotaMap[BacklogQuota.messageAge], Int(settings["backlogQuotaDefaultLimitSecond"] ?? "")
+    )
+    hasAgeQuota = own != nil || defaultSeconds ?? 0 > 0
   }
 
   /// Restored topics replicate as an existing namespace does.

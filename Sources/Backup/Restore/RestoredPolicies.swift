@@ -22,22 +22,27 @@ struct RestoredPolicies: Sendable {
   }()
 
   /// Set explicitly, because the broker's defaults would delete old messages at once.
-  private static let keepingEverything: TopicPolicies = {
+  private var keepingEverything: TopicPolicies {
     var policies = TopicPolicies()
-    let unlimited = BacklogQuota(policy: .producerRequestHold)
     policies.retentionPolicies = RetentionPolicies(retentionTimeInMinutes: -1, retentionSizeInMB: -1)
     (policies.messageTTLInSeconds, policies.subscriptionExpirationTimeMinutes) = (0, 0)
-    policies.backlogQuotaMap = [BacklogQuota.destinationStorage: unlimited, BacklogQuota.messageAge: unlimited]
+    policies.backlogQuotaMap = [BacklogQuota.destinationStorage: BacklogQuota(policy: .producerRequestHold)]
+    // This quota cannot be unlimited, and a long one obstructs a later retention policy.
+    if overridesAgeQuota {
+      policies.backlogQuotaMap?[BacklogQuota.messageAge] = BacklogQuota(
+        limitTime: Int(Int32.max), policy: .producerRequestHold)
+    }
     policies.inactiveTopicPolicies = InactiveTopicPolicies(
       inactiveTopicDeleteMode: "delete_when_no_subscriptions", maxInactiveDurationSeconds: 60,
       deleteWhileInactive: false)
     return policies
-  }()
+  }
 
   let saved: NamespacePolicies
   let sourceRegion: String
   let targetRegion: String
   let withGrants: Bool
+  let overridesAgeQuota: Bool
 
   /// - Parameter denied: the latest residency rules, which override those of the time.
   func forNamespace(_ name: NamespaceName, denied: [String]) throws -> NamespacePolicies {
@@ -46,7 +51,7 @@ struct RestoredPolicies: Sendable {
       if let value = saved[field, in: sourceRegion] { policies[field, in: targetRegion] = value }
     }
     func override(_ field: some PolicyDeclaration) {
-      if let value = Self.keepingEverything[field] { policies[field, in: targetRegion] = value }
+      if let value = keepingEverything[field] { policies[field, in: targetRegion] = value }
     }
     for field in Self.applied where field.facts.namespace != nil { copy(field) }
     for field in PolicyTable.all where field.facts.topic != nil { override(field) }
@@ -60,7 +65,7 @@ struct RestoredPolicies: Sendable {
   }
 
   func forTopic(_ saved: TopicPolicies?, in existing: NamespacePolicies?) -> TopicPolicies {
-    var policies: TopicPolicies = existing == nil ? TopicPolicies() : Self.keepingEverything
+    var policies: TopicPolicies = existing == nil ? TopicPolicies() : keepingEverything
     func copy(_ field: some PolicyDeclaration) { policies[field] = saved?[field] }
     for field in Self.applied where field.facts.topic != nil { copy(field) }
     if withGrants { policies.permissions = saved?.permissions }

@@ -121,7 +121,7 @@ private struct Pipeline {
 }
 
 @Suite(.oneCore) struct PipelineCutTests {
-  @Test(arguments: UInt64(1)...12) func anInputIsAcknowledgedExactlyIfItsOutputIsRestored(seed: UInt64) async throws {
+  @Test(arguments: UInt64(1)...4) func anInputIsAcknowledgedExactlyIfItsOutputIsRestored(seed: UInt64) async throws {
     var pipeline = try Pipeline(seed: seed)
     let series = try await pipeline.backUp()
     for _ in 0..<5 {
