@@ -143,10 +143,8 @@ def test_bases_expire_and_a_deleted_namespace_stays_restorable(broker, vault, na
     publish(broker.url, f"{name}/t", [b"new"])
     covered(admin, name)
     broker.admin("DELETE", f"namespaces/{name}?force=true")
-    deletions = vault.series()[0]["deletions"]
-    assert len([found for found in deletions if "topic" not in found]) == 1
-    deleted = min(found["atMs"] for found in deletions)
-    vault.restore(admin, name, "--at", iso(deleted - 1))
+    (before,) = [found["restoreAtMs"] for found in vault.series()[0]["deletions"] if found["name"] == name]
+    vault.restore(admin, name, "--at", iso(before))
     assert read_all(broker.url, f"{name}/t") == [b"old", b"new"]
     assert broker.admin("GET", f"persistent/{name}/empty/partitions")["partitions"] == 3
 
@@ -278,7 +276,11 @@ def test_an_earlier_release_refuses_the_namespace_until_disable(vault, tmp_path)
         publish(region.url, f"{name}/t", [b"a"])
         region.stop()
         region.start(binary=V0_3_0.binary).admin("POST", f"namespaces/{name}/messageTTL", 1, ok=(400, 404, 500))
-        for method, path in ("PUT", f"namespaces/{name}"), ("DELETE", f"namespaces/{name}"), ("DELETE", f"persistent/{name}/t"):
+        for method, path in (
+            ("PUT", f"namespaces/{name}"),
+            ("DELETE", f"namespaces/{name}"),
+            ("DELETE", f"persistent/{name}/t"),
+        ):
             region.admin(method, f"{path}?force=true", ok=range(400, 600))
         region.stop()
         run("backup", "disable", name, "--admin-url", region.start().admin_url)

@@ -9,10 +9,12 @@ struct BackupProbe: Sendable {
 
   /// For each step, so that the answer comes before an admin client gives up.
   private static let timeLimit: TimeAmount = .seconds(10)
+  /// Some stores allocate space during the first write to a bucket.
+  private static let writeLimit: TimeAmount = .seconds(27)
 
   func check(_ policy: BackupPolicy) async throws {
     let store: SeriesStore = try await site.open(policy)
-    let pack: PackReference = try await site.request(to: policy.to.url, within: Self.timeLimit) {
+    let pack: PackReference = try await site.request(to: policy.to.url, within: Self.writeLimit) {
       try await store.write(PackBuilder())
     }
     let failures: [String?] = await site.brokers.concurrentMap { session in
