@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import shutil
 import signal
 import subprocess
 
@@ -58,7 +59,8 @@ def test_the_estimate_counts_replicated_messages(sites):
         return report["usage"]["bytesPerSecond"] > 1000 and report
 
     report = eventually(estimate)
-    assert report["estimatedBytes"] == pytest.approx(report["usage"]["bytesPerSecond"] * 86_400, abs=1)
+    assert report["estimatedBytes"] == pytest.approx(report["usage"]["bytesPerSecond"] * 86_400 * 2, abs=1)
+    assert 0 < report["usage"]["freeDiskBytes"] < 1.9 * shutil.disk_usage(eu.directory).free
     assert "Invalid protection time" in cli(eu, "namespaces", "protect", "demo/orders", "--keep", "0", code=1)
 
 

@@ -25,7 +25,10 @@ struct StorageUsageRoutes {
         usage.storedBytes &+= stats.storageSize
       }
     }
-    let free: [Int64?] = services.sources.member?.bookies.map(\.freeDiskBytes) ?? []
+    // Bookies on one host that report the same size probably share a disk, as those of a standalone region do.
+    var disks: Set<String> = []
+    let free: [Int64?] = (services.sources.member?.bookies ?? [])
+      .filter { disks.insert("\($0.host) \($0.totalDiskBytes ?? 0)").inserted }.map(\.freeDiskBytes)
     if !free.isEmpty, !free.contains(nil) { usage.freeDiskBytes = free.reduce(0) { $0 &+ ($1 ?? 0) } }
     return usage
   }
