@@ -104,7 +104,7 @@ final class RescueRegion: @unchecked Sendable {
       let topic: TopicName = log.name.partitionedTopic
       let answer: Partitions = try await admin.get(AdminClient.path(of: topic) + "/partitions")
       restored.partitions[topic.localName] = answer.partitions
-      for version in Set(log.messages.compactMap(\.content.schemaVersion)) {
+      for version in Set(log.messages.compactMap(\.content.schemaVersion)) where version.readableBytes > 0 {
         let number: Int64 = version.readableBytesView.reduce(0) { $0 << 8 | Int64($1) }
         let schema: Schema = try await admin.get(
           "/admin/v2/schemas/\(topic.namespace)/\(topic.localName)/schema/\(number)")
