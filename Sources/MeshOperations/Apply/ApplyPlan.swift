@@ -28,8 +28,10 @@ package struct ApplyPlan: OperationPlan {
     case awaitLinks, quorums
     case leaveNamespaces, narrowReplication, narrowRelays, narrowAllowed, narrowTenants, leaveRegions
     case liftLastDenials, elections
-    /// Last, so that an unavailable object store delays no other step.
+    /// Late, so that an unavailable object store delays no other policy.
     case backups
+    /// A longer retention applies before the protected data could be trimmed.
+    case loosenProtection
   }
 
   /// What a step or a problem belongs to.

@@ -70,8 +70,11 @@ struct SettingsDiff {
     guard !NamespaceSetting.safeguards.contains(key) else {
       let label: String = "\(setting.label(in: name)) in \(region.name)"
       guard declared != nil else { return plan.keep("\(label), which only `\(key): off` removes") }
-      if let loss = setting.weakening(from: old, to: new) { plan.report(.warning, "the \(label) \(loss)") }
-      return plan.add(key == NamespaceSetting.backup ? .backups : .protection, [step.line], step.action)
+      let loss: String? = setting.weakening(from: old, to: new)
+      if let loss { plan.report(.warning, "the \(label) \(loss)") }
+      return plan.add(
+        key == NamespaceSetting.backup ? .backups : loss == nil ? .protection : .loosenProtection, [step.line],
+        step.action)
     }
     // Removing a subscription's roles opens it, so that follows the revocations.
     let isAccess: Bool = setting.isGrant || setting.section == .subscriptionGrants && new == nil

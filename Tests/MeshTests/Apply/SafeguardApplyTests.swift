@@ -45,6 +45,12 @@ import Testing
     #expect(steps == ["protection", "protection", "messageTTL", "messageTTL", "backup", "backup"])
   }
 
+  @Test func protectionEndsAfterTheRetentionThatReplacesIt() async throws {
+    try await mesh.apply(file(Self.both))
+    let steps = try await mesh.plan(file("protection: off", more: "retentionTime: 7d")).steps
+    #expect(steps.map { $0.split(separator: " ")[2] } == ["retention", "retention", "protection", "protection"])
+  }
+
   @Test(arguments: [
     ("protection: on", "{ keep: 24h }"), ("protection: { keep: 24 }", "`keep` needs a unit"),
     ("protection: { keep: 1h, keepSeconds: 5 }", "remove one of them"), ("protection: { keep: 0s }", "expected 1 to"),
