@@ -117,7 +117,14 @@ class SeaweedFS(S3Server):
         s3 = ["-s3", f"-s3.port={self.port}", "-s3.port.iceberg=0", "-s3.config=s3.json"]
         self.launch([os.environ["MERIDIAN_WEED"], "server", *local, *sizes, *ports, *s3])
         self.s3 = self.service("s3")
-        eventually(lambda: self.s3.put_object(Bucket=self.bucket(), Key="ready", Body=b"1"), 60, 1, "S3 stores")
+        eventually(self.bucket, 60, 1, "S3 stores")
+
+    def bucket(self):
+        """Soon after the server's start, the first write to a bucket can take 20 seconds."""
+        name = super().bucket()
+        self.s3.put_object(Bucket=name, Key="ready", Body=b"1")
+        self.s3.delete_object(Bucket=name, Key="ready")
+        return name
 
 
 def s3_server(directory):
