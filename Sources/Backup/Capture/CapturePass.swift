@@ -131,6 +131,8 @@ final class CapturePass: Sendable {
   {
     try Task.checkCancellation()
     if topic.backup.cursor == nil { await topics.applyPolicies(to: topic) }
+    // Trimming would be another change for a deletion to wait for.
+    if topic.state == .closed { topic.log.trimFloor = .earliest }
     let earlier: TopicCapture.Step? = state.withLockedValue { $0.steps[topic.name] }
     let capture: TopicCapture = try TopicCapture(topic, context, continuing: earlier)
     defer {

@@ -30,7 +30,7 @@ struct CaptureSurvey: Sendable {
     // A topic that moves between the directory and the index meanwhile is in one of the two lists of present ones.
     var present: Set<TopicName> = Set(topics.present(in: order.namespace))
     if broker.policies.cachedPolicies(for: order.namespace) == nil {
-      try await readRecords(order, topics, broker.policies.metadata, limit: limit)
+      try await readRecords(order, topics, broker.policies.metadata, except: present, limit: limit)
     } else {
       readIndex(order, topics, limit: limit)
     }
@@ -59,9 +59,12 @@ struct CaptureSurvey: Sendable {
   }
 
   private mutating func readRecords(
-    _ order: CaptureOrder, _ topics: BackupTopics, _ metadata: any MetadataStore, limit: Int
+    _ order: CaptureOrder, _ topics: BackupTopics, _ metadata: any MetadataStore, except present: Set<TopicName>,
+    limit: Int
   ) async throws {
-    let findings: [Finding] = try await topics.stored(in: order.namespace).concurrentMap(atOnce: 32) { name in
+    // The records of a loaded topic are outdated.
+    let names: [TopicName] = try await topics.stored(in: order.namespace).filter { !present.contains($0) }
+    let findings: [Finding] = try await names.concurrentMap(atOnce: 32) { name in
       let log: StoredLog? = try await StoredLog.read(name: name.storagePath, metadata: metadata)
       return Finding(name: name, standing: log.flatMap { BackupStanding($0) })
     }

@@ -40,6 +40,7 @@ package final class BackupService: BackupHost {
   }
 
   package func stop() async {
+    site.capture.stop()
     let task: Task<Void, Never>? = follower.withLockedValue { $0.take() }
     task?.cancel()
     await task?.value
