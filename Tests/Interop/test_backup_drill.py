@@ -96,7 +96,9 @@ def resume(client, region, namespace, sent):
         return collections.Counter(order["item"] for reader in readers for order in reader.rest())
 
     def backlog():
-        return region.admin("GET", f"persistent/{namespace}/inputs/partitioned-stats")["subscriptions"]["s"]["msgBacklog"]
+        return region.admin("GET", f"persistent/{namespace}/inputs/partitioned-stats")["subscriptions"]["s"][
+            "msgBacklog"
+        ]
 
     assert_each_once(items("inputs-partition-0", "inputs-partition-1"), sent, "restored inputs")
     restored = items("invoices")

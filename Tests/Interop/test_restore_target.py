@@ -13,6 +13,7 @@ from backups import QUICK, Vault
 from meridian import Mesh, eventually
 from object_stores import OffloadingRegion
 from processes import run
+from releases import V0_3_0
 from verification import verify
 
 MONTH_AGO_MS = int(time.time() - 30 * 86400) * 1000
@@ -177,6 +178,40 @@ def test_a_running_backup_saves_the_old_entries_of_a_restored_topic(region, tmp_
     vault.restore(region.admin_url, "public/again")
     with contextlib.closing(region.client()) as client:
         assert values(client, "public/again/t") == list(range(10))
+
+
+def test_an_ambiguous_schema_version_gets_its_aliases_back(region):
+    restore = Restore(region.admin_url, "public/schemas").begin()
+    # The Python client defines its string schema as `null`.
+    schema = {"version": 0, "data": "bnVsbA==", "properties": {}, "timestampMs": 1, "isDeleted": False}
+    for _ in range(2):
+        restore.create("t", schemas=[schema | {"type": 1}, schema | {"type": 8}], policies=KEEP)
+    restore.finish("t")
+    restore.open(logs=1)
+    with contextlib.closing(region.client()) as client:
+        consumer = client.subscribe("public/schemas/t", "s", schema=pulsar.schema.StringSchema())
+        client.create_producer("public/schemas/t", schema=pulsar.schema.StringSchema()).send("a")
+        alias = consumer.receive(10_000)._message.int_schema_version()
+    assert alias >= 1 << 52
+    for version in (0, alias):
+        assert region.admin("GET", f"schemas/public/schemas/t/schema/{version}")["type"] == "STRING"
+
+
+@V0_3_0.required
+def test_an_earlier_release_serves_a_topic_only_after_its_restore(tmp_path):
+    with OffloadingRegion(tmp_path) as region:
+        restore = Restore(region.start().admin_url, "public/new").begin()
+        restore.create("t", policies=KEEP)
+        restore.append("t", range(3))
+        region.stop()
+        region.start(binary=V0_3_0.binary).admin("PUT", "persistent/public/new/t/subscription/s", ok=(400, 404, 500))
+        region.stop()
+        region.start()
+        restore.finish("t")
+        restore.open(logs=1)
+        region.stop()
+        with contextlib.closing(region.start(binary=V0_3_0.binary).client()) as client:
+            assert values(client, "public/new/t") == [0, 1, 2]
 
 
 def test_a_restored_topic_replicates_once_it_opens(tmp_path):

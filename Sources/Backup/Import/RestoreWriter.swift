@@ -99,7 +99,10 @@ package final class RestoreWriter: @unchecked Sendable {
       throw BrokerError(.internalError, "The restore has not finished \(name)")
     }
     while !requests.isEmpty { try await awaitOldest() }
-    try await target.open(storedOrder(), logs: logs.count)
+    // The region takes a missing order for a repeated request, and clients can create abandoned topics again.
+    let own: RestoreOrder = try await storedOrder()
+    guard try await target.stored(own) == own else { throw RestoreSite.notInProgress(in: target.namespace) }
+    try await target.open(own, logs: logs.count)
   }
 
   private func storedOrder() async throws -> RestoreOrder {
