@@ -4,8 +4,6 @@ import Statistics
 
 /// Runs a ``BackupPlot`` beside a seed's scenario. In the end it destroys all regions, and restores in a new one (R22).
 final class Archivist {
-  private static let restores: Int = 3
-
   /// Those of the story, if there is one.
   var witness: Witness?
   var books: Books?
@@ -56,7 +54,8 @@ final class Archivist {
     mesh.destroy()
     let rescue = try RescueRegion(stage)
     let usable: [BackupWatch] = dice.pick(watches.count, of: watches.filter { !$0.promises.isEmpty })
-    for (turn, watch) in (0..<Self.restores).flatMap({ _ in usable }).prefix(Self.restores).enumerated() {
+    let count: Int = books == nil ? 4 : 6
+    for (turn, watch) in (0..<count).flatMap({ _ in usable }).prefix(count).enumerated() {
       let promises: [BackupWatch.Promise] = watch.promises + lastPromise(of: watch)
       if turn < usable.count { try rescue.verify(dice.pick(promises)) }
       let atMs: Int64 = time(in: promises, of: watch)
@@ -108,7 +107,9 @@ final class Archivist {
     let busy: [Int64] =
       watch.chronicle.namespace == Mistakes.namespace && dice.percent(70)
       ? mistakes?.timesMs ?? []
-      : watch.chronicle.logs.flatMap(\.messages).map { $0.content.stampMs + Int64(dice.number(0...40)) }
+      : watch.chronicle.logs.flatMap(\.messages).map {
+        $0.content.stampMs + Int64(dice.number(0...dice.pick([10, 40, 100])))
+      }
     let covered: [Int64] = busy.filter { time in promises.contains { $0.includes(time) } }
     if !covered.isEmpty, dice.percent(70) { return dice.pick(covered) }
     let window: ClosedRange<Int64> = dice.pick(promises).window
@@ -131,6 +132,10 @@ final class Archivist {
         let fault = mistakes?.fault(in: check.restored, between: check.times)
       {
         throw Violation(fault)
+      }
+      for (shiftMs, milestone): (Int64, BackupPlot.Milestone) in [(-1000, .surplusNoticed), (1000, .lossNoticed)] {
+        let wrong = RestoreCheck(restored: check.restored, watch: watch, witness: witness, atMs: atMs + shiftMs)
+        if wrong.fault != nil { stage.tally.note(backup: milestone) }
       }
     } catch {
       throw Violation("R22: \(name) \(error)".split(separator: "\n").joined(separator: " | "))

@@ -6,6 +6,9 @@ struct BackupPlot {
   enum Milestone: String, CaseIterable {
     case restore, resumption, expiry, transaction, table, acknowledgement, schema
     case deletedTopic = "deleted topic"
+    /// The checks fail if they take a restore for that of an earlier or a later time.
+    case surplusNoticed = "surplus noticed"
+    case lossNoticed = "loss noticed"
   }
 
   /// `Tools/simulate` relies on this range.

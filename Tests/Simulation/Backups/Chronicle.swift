@@ -23,6 +23,8 @@ final class Chronicle: @unchecked Sendable {
     fileprivate var last: Position = .earliest
 
     fileprivate init(_ name: TopicName, nowMs: Int64) { (self.name, seenMs) = (name, nowMs...nowMs) }
+
+    var wasReadToEnd: Bool { completeAtMs > .min }
   }
 
   /// One load of a topic.

@@ -39,15 +39,21 @@ final class RescueRegion: @unchecked Sendable {
     request.omitsRestricted = true
     let isDisturbed: Bool = stage.dice.percent(40)
     var failure: String? = try run(request, from: bucket, isDisturbed: isDisturbed)
-    for _ in 0..<(isDisturbed ? 5 : 0) where failure != nil {
+    for _ in 0..<(isDisturbed ? 5 : 0) where failure != nil && !Self.findsNothing(failure) {
       try stage.wait(.seconds(1))
       // The command can be killed after its last request.
       if isOpen(namespace) { return try read(namespace) }
       stage.tally.note(backup: .resumption)
       failure = try run(request, from: bucket, isDisturbed: false)
     }
+    if Self.findsNothing(failure) { return Restored(logs: []) }
     if let failure { throw Violation("fails: \(failure)") }
     return try read(namespace)
+  }
+
+  /// A time without topics is refused. The checks decide whether that is true.
+  private static func findsNothing(_ failure: String?) -> Bool {
+    failure?.contains(" was deleted at ") == true
   }
 
   private func isOpen(_ namespace: NamespaceName) -> Bool {
@@ -83,19 +89,27 @@ final class RescueRegion: @unchecked Sendable {
   private func read(_ namespace: NamespaceName) throws -> Restored {
     // What a restore reports as complete must be durable.
     if stage.dice.percent(15) { for broker in region.brokers { broker.crash(for: .milliseconds(200)) } }
+    // A bundle can move between the load and the read.
+    for _ in 0..<5 {
+      guard let logs = try load(namespace).map(OneThread.init) else { continue }
+      return try ask { OneThread(try await Self.describe(logs.value, $0)) }.value
+    }
+    throw Violation("cannot be read")
+  }
+
+  private func load(_ namespace: NamespaceName) throws -> [Chronicle.Log]? {
     let names: [String] = try ask { admin in
       let names: [String] = try await admin.get("/admin/v2/persistent/\(namespace)")
       for name in names { _ = try await admin.text(AdminClient.path(of: TopicName(name)) + "/lastMessageId") }
       return names
     }
     let chronicle = Chronicle(of: namespace, in: region)
-    try stage.run(atMost: .seconds(20)) {
+    var isComplete: Bool { chronicle.logs.count == names.count && chronicle.logs.allSatisfy(\.wasReadToEnd) }
+    try stage.wait(.seconds(3)) {
       chronicle.look()
-      return names.first { name in !chronicle.logs.contains { "\($0.name)" == name && $0.completeAtMs > .min } }
-        .map { "R22: the restored \($0) cannot be read" }
+      return isComplete
     }
-    let logs = OneThread(chronicle.logs)
-    return try ask { OneThread(try await Self.describe(logs.value, $0)) }.value
+    return isComplete ? chronicle.logs : nil
   }
 
   private static func describe(_ logs: [Chronicle.Log], _ admin: AdminClient) async throws -> Restored {
