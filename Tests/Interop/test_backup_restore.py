@@ -6,16 +6,19 @@ import json
 import random
 import re
 import shutil
+import subprocess
 import types
 
 import pulsar
 import pytest
 
 from backups import QUICK, Vault, publish, read_all
-from meridian import eventually
+from drills import IS_FULL
+from meridian import BINARY, Mesh, eventually
 from object_stores import OffloadingRegion
 from processes import run
 from transaction_frames import Client, now_ms
+from verification import verify
 
 SHOP = "persistent/acme/shop"
 LARGE = random.Random(1).randbytes(300_000)
@@ -241,3 +244,36 @@ def test_the_printed_time_restores_all_that_was_just_deleted(tmp_path):
         assert times["shop"] in vault.restore(region.admin_url, "public/shop")
         vault.restore(region.admin_url, "public/shop", "--topic", "parts", "--at", times["parts-partition-1"])
         assert [read_all(region.url, f"public/shop/{log}") for log in logs] == [[log.encode()] for log in logs]
+
+
+@pytest.mark.skipif(not IS_FULL, reason="part of `make drills`")
+def test_a_killed_restore_of_a_topic_that_another_region_deleted(tmp_path):
+    mesh, vault, topic = Mesh(tmp_path), Vault(tmp_path), "demo/orders/t"
+    admin, data, payloads = mesh.admin_url("us"), f"--data={mesh.data}", [b"%d" % n + LARGE for n in range(100)]
+    try:
+        mesh.up()
+        mesh.admin("us", "POST", "namespaces/demo/orders/retention", {})
+        vault.enable(admin, "demo/orders")
+        eventually(lambda: vault.manifests() and vault.series()[0]["windows"])
+        mesh.admin("us", "POST", f"schemas/{topic}/schema", {"type": "STRING", "schema": "", "properties": {}})
+        publish(mesh.url("us"), topic, payloads)
+        run("topics", "delete", topic, "--all-regions", "--force", "--admin-url", mesh.admin_url("eu"))
+        eventually(lambda: mesh.admin("us", "GET", "persistent/demo/orders") == [])
+        run("backup", "status", "demo/orders", "--wait", "--admin-url", admin)
+        time = re.search(r"--at (\S+)", vault.run("list"))[1]
+
+        command = [BINARY, "backup", "restore", vault.url, *vault.options, "--admin-url", admin, "--yes"]
+        with subprocess.Popen([*command, "--into", "demo/copy", "--at", time], stdout=subprocess.DEVNULL) as killed:
+            eventually(lambda: mesh.admin("us", "GET", "persistent/demo/copy/t/stats")["storageSize"], every=0.001)
+            killed.kill()
+        assert "resuming" in vault.restore(admin, "demo/copy")
+        assert mesh.admin("us", "GET", "schemas/demo/copy/t/schema")["type"] == "STRING"
+        run("replication", "enable", "demo/copy", "--regions", "us,eu", data)
+        eventually(lambda: read_all(mesh.url("eu"), "demo/copy/t") == payloads, within=60)
+        verify("demo/copy", data)
+
+        vault.restore(admin, "demo/orders", "--topic", "t")
+        assert read_all(mesh.url("us"), topic) == payloads
+        verify("demo/orders", data)
+    finally:
+        mesh.down()

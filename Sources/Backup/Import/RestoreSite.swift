@@ -199,7 +199,12 @@ package struct RestoreSite: Sendable {
   private func storeSchemas(_ history: [SchemaRecord], of name: TopicName) async throws {
     guard !history.isEmpty else { return }
     let meanings: [SchemaSet.Meaning] = history.map(\.meaning)
-    _ = try await host.schemas.merge(meanings, history, into: name, changedAtMs: nil, strategy: .alwaysCompatible)
+    var dated: [SchemaRecord] = history
+    // A region that has deleted the topic ignores a history that has not changed since.
+    if store.cachedPolicies(for: namespace)?.restore?.topics != nil {
+      dated[dated.count - 1].timestampMs = WallClock.nowMs()
+    }
+    _ = try await host.schemas.merge(meanings, dated, into: name, changedAtMs: nil, strategy: .alwaysCompatible)
     guard Set(try await host.schemas.stored(name).history.map(\.meaning)) == Set(meanings) else {
       throw BrokerError(.conflict, "The stored schemas of \(name) differ from those in the backup")
     }

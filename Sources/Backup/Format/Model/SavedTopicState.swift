@@ -19,7 +19,6 @@ struct SavedTopicState: Codable, Equatable, Sendable {
   /// Whether compaction keeps the keys of trimmed entries.
   @Defaulted var isCompacted: Bool = false
   var terminatedAt: Position?
-  @Defaulted var properties: NameMap<String> = [:]
   /// All durable subscriptions.
   @Defaulted var subscriptions: [SavedSubscription] = []
   /// All schemas of the topic; nil if the owner has saved the same ones since the last base.

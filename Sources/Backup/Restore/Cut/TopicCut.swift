@@ -24,7 +24,7 @@ struct TopicCut: Sendable {
     }
     (self.name, policies) = (name, metadata?.policies?.effective)
     partitions = isWhole ? 0 : max(needed, metadata?.partitions ?? 0)
-    properties = (isWhole ? logs.first?.survey.state?.properties : metadata?.properties) ?? [:]
+    properties = metadata?.properties ?? [:]
     // A namespace's records are deleted after its logs.
     guard !ids.isEmpty || cut.survey.deletedAtMs == nil else { return nil }
     // A schema can be uploaded before its topic is used, and can outlive it.
