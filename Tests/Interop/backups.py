@@ -22,9 +22,7 @@ class Vault:
         if s3:
             credentials = directory / "credentials"
             credentials.write_text(f"[default]\naws_access_key_id={s3.key}\naws_secret_access_key={s3.secret}\n")
-            # SeaweedFS can need many seconds for the first object of a bucket.
-            s3.s3.put_object(Bucket=(bucket := s3.bucket()), Key="ready", Body=b"1")
-            self.url = f"s3://{bucket}/vault"
+            self.url = f"s3://{s3.bucket()}/vault"
             self.options += ["--endpoint", s3.url, "--credentials-file", credentials]
 
     def enable(self, admin, namespace, *options, code=0):

@@ -42,18 +42,24 @@ package enum ProtectionGate {
 extension AdminServices {
   /// Throws unless every running broker would enforce a new protection.
   func requireProtectingBrokers(for namespace: NamespaceName) async throws {
-    guard let member = sources.member, try await !policies.isProtected(namespace) else { return }
+    guard sources.member != nil, try await !policies.isProtected(namespace) else { return }
+    try await requireUpgradedBrokers(to: "protect", namespace)
+  }
+
+  /// Throws if a running broker could not read the namespace's record with a protection or a restore in it.
+  func requireUpgradedBrokers(to verb: String, _ namespace: NamespaceName) async throws {
+    guard let member = sources.member else { return }
     for other in ownership?.others ?? [] {
       do {
         // This request came with the same release as protection, and changes nothing.
         _ = try await member.peers.ask(other, .backupBacklog(namespace: namespace)) as Int64
       } catch {
         guard "\(error)".contains("inter-broker request") else {
-          throw BrokerError.notReady("Cannot protect \(namespace): failed to check broker \(other.broker): \(error)")
+          throw BrokerError.notReady("Cannot \(verb) \(namespace): failed to check broker \(other.broker): \(error)")
         }
         throw PolicyError(
           .preconditionFailed,
-          "Cannot protect \(namespace): broker \(other.broker) runs an earlier release; upgrade all brokers first")
+          "Cannot \(verb) \(namespace): broker \(other.broker) runs an earlier release; upgrade all brokers first")
       }
     }
   }

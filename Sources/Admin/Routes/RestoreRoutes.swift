@@ -19,6 +19,7 @@ struct RestoreRoutes {
       if try request.flag("dryRun") {
         try await site(request).check(start)
       } else {
+        try await services.requireUpgradedBrokers(to: "restore into", request.namespace)
         try await site(request).begin(start)
       }
       return .noContent
