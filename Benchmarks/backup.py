@@ -32,6 +32,10 @@ from processes import run
 NAMESPACE: str = "public/default"
 TOPICS: int = 4
 RETAINED: dict[str, int] = {"defaultRetentionTimeInMinutes": -1, "defaultRetentionSizeInMB": -1}
+# The smaller amount of data must fill the caches too, or they would look like growth.
+SMALL_CACHES: dict[str, int] = dict.fromkeys(
+    ["managedLedgerCacheSizeMB", "dbStorage_writeCacheMaxSizeMb", "dbStorage_readAheadCacheMaxSizeMb"], 16
+)
 
 
 class RequestCounter(socketserver.ThreadingTCPServer):
@@ -136,13 +140,13 @@ def window(bench: Bench) -> bool:
 
 def round_trip(bench: Bench, rate: int | None) -> tuple[float, float, list[int]]:
     """Publishes, backs up and restores. Returns the MB/s of publishing and restoring, and the peaks of memory."""
-    with bench.region(backupIntervalSeconds=1) as source:
+    with bench.region(backupIntervalSeconds=1, **SMALL_CACHES) as source:
         run(*load(source, bench.options.publish_seconds, rate))
         megabytes, entries = stored(source, NAMESPACE, "totalSize") / 1e6, stored(source, NAMESPACE, "numberOfEntries")
         source.stop()
         url = bench.enable(source.start())
         _, base = bench.peaks(saved(source), source)
-    with bench.region() as target:
+    with bench.region(**SMALL_CACHES) as target:
         command = ["backup", "restore", url, *bench.access(), "--into=public/restored", "--yes"]
         began = time.monotonic()
         own, server = bench.peaks([*command, "--admin-url", target.admin_url], target)
@@ -154,7 +158,7 @@ def round_trip(bench: Bench, rate: int | None) -> tuple[float, float, list[int]]
 
 
 def restore(bench: Bench) -> bool:
-    print("Restore into a new region. A region's memory includes its bookies and caches.")
+    print("Restore into a new region. A region's memory includes its bookies, and caches of 16 MiB.")
     publishing, restoring, large = round_trip(bench, None)
     _, _, small = round_trip(bench, max(1, round(publishing * 1e6 / 1024 / 10)))
     growth = max(more / less for more, less in zip(large, small))
