@@ -23,6 +23,7 @@ from verification import verify
 SHOP = "persistent/acme/shop"
 LARGE = random.Random(1).randbytes(300_000)
 MEDIUM = random.Random(2).randbytes(20_000)
+ENCRYPTED_BATCH = {6: b"\xfe", 9: 80, 11: 2, 13: {1: "key", 2: b"wrapped"}}
 
 
 def moment():
@@ -64,6 +65,8 @@ def write_messages(source, client, frames):
     mixed.send(b"", partition_key="k\0ey")
     mixed.send(b"later", deliver_after=datetime.timedelta(days=1))
     client.create_producer("acme/shop/typed", schema=pulsar.schema.StringSchema()).send("old")
+    source.admin("PUT", f"{SHOP}/secret/subscription/s")
+    assert frames.send("persistent://acme/shop/secret", MEDIUM[:100], metadata=ENCRYPTED_BATCH) is None
     jobs = "persistent://acme/shop/jobs"
     consumer = frames.subscribe(jobs)
     for payload in (b"0", b"1", b"2", [b"3", b"4", b"5"]):
@@ -174,6 +177,7 @@ def test_the_end_of_the_window(saved, target):
     with contextlib.closing(Client(target.pulsar_port)) as frames:
         consumer = frames.subscribe("persistent://other/end/jobs")
         assert (frames.receive(consumer).payload, frames.receive(consumer).ack_set) == (b"1", 0b101)
+        assert frames.visible("persistent://other/end/secret") == [MEDIUM[:100]]
     assert target.admin("GET", "persistent/other/end/typed/partitions")["partitions"] == 2
     assert target.admin("GET", "schemas/other/end/typed/schema")["type"] == "INT32"
     grants = target.admin("GET", "persistent/other/end/parts/permissions")
@@ -244,6 +248,7 @@ def test_the_printed_time_restores_all_that_was_just_deleted(tmp_path):
         assert times["shop"] in vault.restore(region.admin_url, "public/shop")
         vault.restore(region.admin_url, "public/shop", "--topic", "parts", "--at", times["parts-partition-1"])
         assert [read_all(region.url, f"public/shop/{log}") for log in logs] == [[log.encode()] for log in logs]
+        run("namespaces", "set-retention", "public/shop", "--time=1d", "--size=1G", "--admin-url", region.admin_url)
 
 
 @pytest.mark.skipif(not IS_FULL, reason="part of `make drills`")
