@@ -287,3 +287,33 @@ def test_an_earlier_release_refuses_the_namespace_until_disable(vault, tmp_path)
         eventually(lambda: "backup" not in str(region.admin("GET", f"persistent/{name}/t/internalStats")["cursors"]))
         region.stop()
         assert read_all(region.start(binary=V0_3_0.binary).url, f"{name}/t") == [b"a"]
+
+
+@drill
+def test_the_check_clears_damage_when_the_objects_return(broker, vault, name, tmp_path):
+    admin = broker.admin_url
+    vault.enable(admin, name, "--keep", "30s")
+    folder = vault.path / covered(admin, name)["series"]
+    # Without the key, no round writes meanwhile.
+    vault.key.rename(tmp_path / "key")
+    eventually(lambda: "backup.key" in status(admin, name)["problem"])
+    folder.rename(tmp_path / "away")
+    (tmp_path / "key").rename(vault.key)
+    eventually(lambda: status(admin, name)["damage"])
+    (tmp_path / "away").rename(folder)
+    eventually(lambda: not {"damage", "problem"} & status(admin, name).keys())
+    vault.run("verify")
+
+
+@drill
+def test_enable_needs_one_directory_and_one_key(vault, tmp_path):
+    cluster = Cluster(tmp_path)
+    for broker in 0, 1:
+        (tmp_path / f"own-{broker}").mkdir()
+        run("backup", "create-key", tmp_path / f"own-{broker}/key")
+        binary, *arguments = cluster.commands[broker]
+        cluster.commands[broker] = ["env", f"--chdir={tmp_path}/own-{broker}", os.path.abspath(binary), *arguments]
+    with cluster:
+        for option in "--to=file:///proc/self/cwd/vault", "--key-file=/proc/self/cwd/key":
+            refusal = vault.enable(f"http://{cluster.names[0]}", "public/default", option, code=1)
+            assert cluster.names[1] in refusal and "the same store and key file" in refusal
