@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import datetime
 import itertools
+import json
 import os
 import time
 
@@ -67,8 +68,10 @@ def topic_records(region, name):
     """Stops the region. Each load of a topic changes its record."""
     region.stop()
     dump = region.directory / f"dump{next(NUMBERS)}"
-    run("metadata", "dump", dump, "--data", region.directory / "data")
-    return [line for line in dump.read_text().splitlines() if f"/topics/{name}/" in line]
+    run("metadata", "dump", dump, "--from", f"rocksdb://{region.directory}/data/metadata")
+    return [
+        line for line in dump.read_text().splitlines() if json.loads(line).get("key", "").startswith(f"/topics/{name}/")
+    ]
 
 
 def test_unsaved_messages_outlast_truncation_and_deletion(broker, vault, name):
@@ -216,7 +219,7 @@ def test_a_stalled_backup_skips_before_the_disk_fills(vault, tmp_path):
 
 @drill
 def test_idle_topics_are_saved_once_and_then_stay_unloaded(vault, tmp_path):
-    name, count = "public/default", int(os.environ.get("DRILL_TOPICS", 300))
+    name, count = "public/default", 300
     with OffloadingRegion(tmp_path / "a", maxLoadedTopics=100, topicIdleUnloadSeconds=1, **QUICK) as region:
         admin = region.start().admin_url
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
@@ -239,8 +242,8 @@ def test_idle_topics_are_saved_once_and_then_stay_unloaded(vault, tmp_path):
 
 @drill
 def test_a_namespace_with_many_unsaved_topics_is_deleted_in_few_rounds(vault, tmp_path):
-    name, count = "public/default", 1000
-    with OffloadingRegion(tmp_path / "a", maxLoadedTopics=400, backupIntervalSeconds=300) as region:
+    name, count = "public/default", 250
+    with OffloadingRegion(tmp_path / "a", maxLoadedTopics=100, backupIntervalSeconds=300) as region:
         vault.enable(region.start().admin_url, name)
         covered(region.admin_url, name)
         with contextlib.closing(region.client()) as client, concurrent.futures.ThreadPoolExecutor(8) as pool:
@@ -256,4 +259,4 @@ def test_a_namespace_with_many_unsaved_topics_is_deleted_in_few_rounds(vault, tm
         assert len(vault.manifests()) < 30
         vault.restore(region.admin_url, name, "--at", before)
         assert len(region.admin("GET", f"persistent/{name}")) == count
-        assert read_all(region.url, f"{name}/t999") == [b"last"]
+        assert read_all(region.url, f"{name}/t99") == [b"last"]

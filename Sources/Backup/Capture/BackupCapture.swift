@@ -125,9 +125,6 @@ final class BackupCapture: Sendable {
 
   // MARK: Deletions
 
-  /// Fails the deletions that wait for a round, which would delay a shutdown.
-  func stop() { deletionWait.stop() }
-
   /// The deleted topics that the leader has yet to record.
   func deletions(in namespace: NamespaceName) async throws -> [DeletionNote] {
     try await DeletionNote.completed(in: namespace, broker.policies.metadata)

@@ -14,7 +14,6 @@ final class DeletionWait: DeletionWitness {
   private let broker: Broker
   private let limit: TimeAmount
   private let requestRound: @Sendable (NamespaceName) async -> Void
-  private let isStopped: ManagedAtomic<Bool> = ManagedAtomic(false)
   private var topics: BackupTopics { BackupTopics(broker) }
   private var metadata: any MetadataStore { broker.policies.metadata }
 
@@ -23,8 +22,6 @@ final class DeletionWait: DeletionWitness {
     // Shorter than the timeouts of admin clients and of requests between brokers.
     limit = TimeAmount(min(interval * 10, .seconds(20)))
   }
-
-  func stop() { isStopped.store(true, ordering: .relaxed) }
 
   func willDelete(_ name: TopicName) async throws {
     do {
@@ -111,7 +108,6 @@ final class DeletionWait: DeletionWitness {
     let deadline: NIODeadline = .now() + limit
     var nextRequest: NIODeadline = .now()
     while broker.policies.backupPolicy(of: namespace) != nil, try await !isDone() {
-      if isStopped.load(ordering: .relaxed) { throw BrokerError.notReady("the broker is shutting down") }
       guard .now() < deadline else { throw BrokerError.notReady("no round of the backup has finished in time") }
       if .now() >= nextRequest {
         nextRequest = .now() + .milliseconds(250)

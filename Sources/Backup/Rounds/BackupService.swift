@@ -40,7 +40,6 @@ package final class BackupService: BackupHost {
   }
 
   package func stop() async {
-    site.capture.stop()
     let task: Task<Void, Never>? = follower.withLockedValue { $0.take() }
     task?.cancel()
     await task?.value
