@@ -140,7 +140,10 @@ let targets: [Target] = [
   floor("Failover", ["Catalog", "Election", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
   floor(
     "Subscriptions",
-    ["Access", "Catalog", "Compaction", "MetadataStore", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
+    [
+      "Access", "Catalog", "Compaction", "LogModel", "MetadataStore", "Protobuf", "PulsarWire", "Statistics",
+      "TopicLog",
+    ] + ground,
     exclude: ["Protos"], early),
 
   // Floor 9
