@@ -16,7 +16,8 @@ run "installing pytest" scripts/venv.sh || finish
 interop() { # configuration
   local workers=$((2 * $(nproc)))
   MERIDIAN_BIN=${MERIDIAN_BIN:-$PWD/.build/$1/meridian} \
-    run "interop tests" "$pytest" -n "${MERIDIAN_TEST_WORKERS:-$((workers < 8 ? workers : 8))}" --durations=10 Tests/Interop
+    run "interop tests" "$pytest" -n "${MERIDIAN_TEST_WORKERS:-$((workers < 8 ? workers : 8))}" --durations=10 \
+      -o tmp_path_retention_policy=failed Tests/Interop
 }
 
 release_tests() {

@@ -310,9 +310,9 @@ def test_join_names_what_fails_and_keeps_an_operators_address(sites):
     assert arrives(us, eu, "acme/orders/moved")
 
 
-def test_renewal_rotation_and_restart(sites, tmp_path):
+def test_renewal_rotation_and_restart(sites, tmp_path, tmp_path_factory):
     """The steps of docs/guides/certificates.md#rotate-a-ca."""
-    us, eu, new = sites.us, sites.eu, tmp_path / "new"
+    us, eu, new = sites.us, sites.eu, tmp_path_factory.mktemp("rotated") / "new"
     us.renew()
     old_link = Link(us, issue(eu.authority, tmp_path, "eu"), "eu")
     run("certs", "init", "eu", "--dir", new)
