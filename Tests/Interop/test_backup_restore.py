@@ -17,7 +17,7 @@ from drills import IS_FULL
 from meridian import BINARY, Mesh, eventually
 from object_stores import OffloadingRegion
 from processes import run
-from transaction_frames import Client, now_ms
+from transaction_frames import SHARED, Client, now_ms
 from verification import verify
 
 SHOP = "persistent/acme/shop"
@@ -76,6 +76,21 @@ def write_messages(source, client, frames):
         assert frames.acknowledge(consumer, entries[index], batch=batch) is None
 
 
+def commit_special_messages(frames):
+    """One transaction acknowledges part of a batch, and sends chunks, an encrypted batch and a delayed message."""
+    inputs, outputs = "persistent://acme/shop/batch", "persistent://acme/shop/special"
+    consumer, _ = frames.subscribe(inputs), frames.subscribe(outputs)
+    assert frames.send(inputs, [b"0", b"1", b"2"]) is None
+    transaction = frames.begin(outputs, b"delayed", metadata={19: now_ms() + 86_400_000})
+    for chunk in range(2):
+        fields = {3: 1000 + chunk, 26: "uuid", 27: 2, 28: 4, 29: chunk}
+        assert frames.send(outputs, b"c%d" % chunk, transaction, metadata=fields) is None
+    assert frames.send(outputs, MEDIUM[:100], transaction, metadata=ENCRYPTED_BATCH) is None
+    assert frames.add_subscription(transaction, inputs) is None
+    assert frames.acknowledge(consumer, frames.receive(consumer).position, transaction, batch=(3, 0b110)) is None
+    assert frames.commit(transaction) is None
+
+
 def run_pipeline(frames):
     """Returns a time at which one transaction was committed, one aborted and one open."""
     inputs, outputs = "persistent://acme/shop/in", "persistent://acme/shop/out"
@@ -109,6 +124,7 @@ def saved(tmp_path_factory):
         eventually(lambda: json.loads(run(*status)).get("windowEndMs"))
         with contextlib.closing(Client(source.pulsar_port)) as frames:
             write_messages(source, client, frames)
+            commit_special_messages(frames)
             saved.middle, saved.mixed = run_pipeline(frames), contents(source, "acme/shop/mixed")
         client.create_producer("acme/shop/table").send(b"5", partition_key="c")
         client.create_producer("acme/shop/private").send(b"here", disable_replication=True)
@@ -156,6 +172,11 @@ def test_a_time_in_the_middle(saved, target):
     assert table(target, "acme/middle") == [("a", b"3"), ("c", b"4")]
     assert read_all(target.url, "acme/middle/out") == [b"committed"]
     assert backlog(target, "acme/middle/in") == [b"open", b"aborted"]
+    with contextlib.closing(Client(target.pulsar_port)) as frames:
+        assert frames.receive(frames.subscribe("persistent://acme/middle/batch")).ack_set == 0b110
+        special, due = "persistent://acme/middle/special", [b"c0", b"c1", MEDIUM[:100]]
+        assert frames.visible(special) == [b"delayed", *due]
+        assert frames.visible(special, frames.subscribe(special, kind=SHARED)) == due
     assert read_all(target.url, "acme/middle/typed") == [b"old"]
     assert target.admin("GET", "schemas/acme/middle/typed/schema")["type"] == "STRING"
     assert [backlog(target, f"acme/middle/parts-partition-{n}") for n in range(3)] == [[], [MEDIUM], []]
@@ -189,6 +210,12 @@ def test_one_topic_into_an_existing_namespace(saved, target):
     assert target.admin("GET", "persistent/public/default") == ["persistent://public/default/typed"]
     assert read_all(target.url, "public/default/typed") == [b"old"]
     assert target.admin("GET", "persistent/public/default/typed/messageTTL?applied=true") == 0
+
+
+def test_the_plan_names_what_one_topic_lacks(saved, target):
+    plan = " ".join(saved.vault.restore(target.admin_url, "public/default", "--topic", "out", "--dry-run").split())
+    assert "acknowledgements in other topics" in plan and "residency rules are not added" in plan
+    assert "manifests are missing" not in plan
 
 
 def test_refusals_change_nothing(saved, target, tmp_path):
@@ -242,6 +269,7 @@ def test_the_printed_time_restores_all_that_was_just_deleted(tmp_path):
         eventually(lambda: vault.manifests() and vault.series()[0]["windows"])
         publish(region.url, "public/shop/parts-partition-1", [b"parts-partition-1"])
         region.admin("DELETE", "persistent/public/shop/parts/partitions?force=true")
+        eventually(lambda: len(vault.series()[0]["deletions"]) == 2, within=20)
         publish(region.url, "public/shop/busy", [b"busy"])
         region.admin("DELETE", "namespaces/public/shop?force=true")
         times = dict(re.findall(r"([^/ ]+), restore with --at (\S+)", vault.run("list")))

@@ -132,6 +132,35 @@ def test_a_removed_manifest_is_reported_and_a_new_base_follows(broker, vault, na
     assert read_all(broker.url, f"{name}-copy/t") == [b"a"]
 
 
+def test_a_restore_warns_of_packs_whose_manifests_are_gone(broker, vault, name):
+    admin = broker.admin_url
+    broker.admin("PUT", f"persistent/{name}/t")
+    vault.enable(admin, name)
+    covered(admin, name)
+    kept = len(vault.manifests())
+    covered(admin, name)
+    publish(broker.url, f"{name}/t", [b"a"])
+    covered(admin, name)
+    broker.admin("DELETE", f"namespaces/{name}/backup")
+    copy = shutil.copytree(vault.path, vault.path.with_name("copy"), ignore=shutil.ignore_patterns(".*"))
+    vault.path, vault.url = copy, f"file://{copy}"
+    for manifest in vault.manifests()[kept:]:
+        manifest.unlink()
+    assert "later manifests are missing" in vault.restore(admin, f"{name}-copy", "--dry-run")
+    assert "later manifests are missing" in vault.run("verify")
+
+
+def test_a_time_does_not_choose_between_namespaces(broker, vault, name):
+    admin, other = broker.admin_url, f"{name}-other"
+    broker.admin("PUT", f"namespaces/{other}")
+    for namespace in (other, name):
+        vault.enable(admin, namespace)
+        end = covered(admin, namespace)["windowEndMs"]
+        broker.admin("DELETE", f"namespaces/{namespace}/backup")
+    options = ["--at", iso(end), "--into", f"{other}-copy", "--yes", "--admin-url", admin]
+    assert "choose one with --series" in vault.run("restore", *options, code=1)
+
+
 def test_bases_expire_and_a_deleted_namespace_stays_restorable(broker, vault, name):
     admin = broker.admin_url
     broker.admin("PUT", f"persistent/{name}/empty/partitions", 3)

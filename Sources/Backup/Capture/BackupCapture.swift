@@ -24,6 +24,8 @@ final class BackupCapture: Sendable {
   private let requestRound: @Sendable (NamespaceName) async -> Void
   private let deletionWait: DeletionWait
   private let standings: NIOLockedValueBox<[NamespaceName: Standing]> = NIOLockedValueBox([:])
+  /// By store.
+  private let memories: NIOLockedValueBox<[String: CaptureMemory]> = NIOLockedValueBox([:])
   private var topics: BackupTopics { BackupTopics(broker) }
 
   init(broker: Broker, settings: BackupSettings, requestRound: @escaping @Sendable (NamespaceName) async -> Void) {
@@ -43,7 +45,7 @@ final class BackupCapture: Sendable {
     }
     await update(name) { $0.commit }?.value
     try Task.checkCancellation()
-    let pass = CapturePass(order, of: broker, interval: interval)
+    let pass = CapturePass(order, of: broker, memory: memory(for: store), interval: interval)
     let abandoned: CapturePass? = update(name) { standing in
       standing.report = nil
       return exchange(&standing.pass, with: pass)
@@ -69,6 +71,14 @@ final class BackupCapture: Sendable {
       return standing.commit
     }
     await commit?.value
+  }
+
+  private func memory(for series: SeriesStore) -> CaptureMemory {
+    memories.withLockedValue { all in
+      let memory: CaptureMemory = all[series.bucket.store.name] ?? CaptureMemory(of: broker.storage.readMemory)
+      all[series.bucket.store.name] = memory
+      return memory
+    }
   }
 
   private func leave(_ pass: CapturePass) async {

@@ -24,10 +24,10 @@ final class CapturePass: Sendable {
   private let interval: Duration
   private let state: NIOLockedValueBox<State>
 
-  init(_ order: CaptureOrder, of broker: Broker, interval: Duration) {
+  init(_ order: CaptureOrder, of broker: Broker, memory: CaptureMemory, interval: Duration) {
     (self.broker, self.interval, topics) = (broker, interval, BackupTopics(broker))
     context = TopicCapture.Context(
-      order: order, schemas: topics.schemas, memory: broker.storage.readMemory,
+      order: order, schemas: topics.schemas, memory: memory,
       timeout: TimeAmount(min(interval * 10, .seconds(20))))
     let nowMs: Int64 = WallClock.nowMs()
     state = NIOLockedValueBox(State(report: CaptureReport(startedAtMs: nowMs, coveredThroughMs: nowMs - 1)))

@@ -14,6 +14,7 @@ final class DeletionWait: DeletionWitness {
   private let broker: Broker
   private let limit: TimeAmount
   private let requestRound: @Sendable (NamespaceName) async -> Void
+  private let unannounced: NIOLockedValueBox<Set<NamespaceName>> = NIOLockedValueBox([])
   private var topics: BackupTopics { BackupTopics(broker) }
   private var metadata: any MetadataStore { broker.policies.metadata }
 
@@ -29,6 +30,7 @@ final class DeletionWait: DeletionWitness {
       var note = DeletionNote(topic: name, id: id, atMs: WallClock.nowMs())
       note.isWithNamespace = try await broker.policies.isMarked(.namespace(name.namespace))
       try await metadata.put(note.key, PolicyJSON.encode(note))
+      announceDeletions(in: name.namespace)
     } catch {
       // Unless it is marked as deleted, the topic serves its clients again.
       if let topic: Topic = topics.loaded(name), await topic.eventLoop.perform({ Self.sealIfClosed(topic) }) {
@@ -51,6 +53,16 @@ final class DeletionWait: DeletionWitness {
       }
     } catch {
       throw BrokerError.notReady("The deletion of namespace \(namespace) is waiting for its backup: \(error)")
+    }
+  }
+
+  /// The window can end before the last entries that were saved, and a restore often follows a deletion at once.
+  private func announceDeletions(in namespace: NamespaceName) {
+    guard unannounced.withLockedValue({ $0.insert(namespace).inserted }) else { return }
+    topics.group.next().scheduleTask(in: .seconds(1)) { [weak self] in
+      guard let self else { return }
+      unannounced.withLockedValue { _ = $0.remove(namespace) }
+      Task(on: topics.group.next()) { await self.requestRound(namespace) }
     }
   }
 

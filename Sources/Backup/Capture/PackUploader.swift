@@ -17,18 +17,18 @@ final class PackUploader: Sendable {
 
   private let store: SeriesStore
   private let base: Int64?
-  private let memory: MemoryBudget
+  private let memory: CaptureMemory
   private let loop: any EventLoop
   private let turn: ConcurrencyLimit = ConcurrencyLimit(1)
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
-  init(to store: SeriesStore, base: Int64?, memory: MemoryBudget, on loop: any EventLoop) {
+  init(to store: SeriesStore, base: Int64?, memory: CaptureMemory, on loop: any EventLoop) {
     (self.store, self.base, self.memory, self.loop) = (store, base, memory, loop)
   }
 
   deinit {
     let left: State = state.withLockedValue { $0 }
-    memory.charge(-left.pack.size)
+    memory.shared.charge(-left.pack.size)
     for upload in left.uploads { upload.cancel() }
   }
 
@@ -46,9 +46,9 @@ final class PackUploader: Sendable {
         fill(&state.pack)
         return (before, state.pack.size)
       }
-      memory.charge(size - before)
+      memory.shared.charge(size - before)
       // Open packs must never use up the budget, because the reads that would fill them wait for it.
-      let isExhausted: Bool = memory.bytesInUse >= memory.limit
+      let isExhausted: Bool = memory.shared.bytesInUse >= memory.shared.limit
       guard isExhausted || size >= min(PackBuilder.targetSize, max(Self.smallestPack, 4 * memory.spare)) else { return }
       upload()
       try await awaitUploads(leaving: 2 * memory.spare >= size ? Self.mostUploads - 1 : 0)
@@ -66,6 +66,7 @@ final class PackUploader: Sendable {
   private func upload() {
     let pack: PackBuilder = state.withLockedValue { exchange(&$0.pack, with: PackBuilder()) }
     guard !pack.isEmpty else { return }
+    memory.inFlight.charge(pack.size)
     let upload: Task<PackReference, any Error> = Task(on: loop) { [store, base, memory] in
       defer { memory.charge(-pack.size) }
       return try await store.write(pack, base: base)

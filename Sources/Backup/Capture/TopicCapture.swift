@@ -11,7 +11,7 @@ final class TopicCapture: @unchecked Sendable {
   struct Context: Sendable {
     let order: CaptureOrder
     let schemas: SchemaRegistry
-    let memory: MemoryBudget
+    let memory: CaptureMemory
     /// For one load, read or save.
     let timeout: TimeAmount
   }
@@ -105,24 +105,21 @@ final class TopicCapture: @unchecked Sendable {
     var run = HistoryReader.Run(through: start)
     while run.through < end, run.through == start || .now() < deadline {
       let after: Position = run.through
-      let bytes: Int = await reserveMemory()
+      let bytes: Int = min(Self.largestRead, max(MemoryBudget.smallPiece, context.memory.spare / 4))
+      await context.memory.reserve(bytes)
       defer { context.memory.charge(-bytes) }
       run = try await withTimeout(context.timeout, on: topic.eventLoop) { [topic] in
         try await HistoryReader(topic: topic).read(after: after, through: end, maxBytes: bytes)
       }
+      // One entry can be far larger than the read that was asked for.
+      let excess: Int = max(0, run.entries.byteCount - bytes)
+      context.memory.charge(excess)
+      defer { context.memory.charge(-excess) }
       try requireUnchanged()
       try await packs.add { $0.add(run.entries, of: id, after: after, through: run.through, isView: run.isView) }
       (hasTransactions, run.entries) = (hasTransactions || run.hasTransactions, [])
     }
     return run
-  }
-
-  private func reserveMemory() async -> Int {
-    let bytes: Int = min(Self.largestRead, max(MemoryBudget.smallPiece, context.memory.spare / 4))
-    if !context.memory.take(bytes) {
-      await withCheckedContinuation { granted in context.memory.wait(for: bytes) { granted.resume() } }
-    }
-    return bytes
   }
 
   private func takeState() throws -> (state: SavedTopicState, digest: Int64) {

@@ -159,7 +159,7 @@ package struct RestoreSite: Sendable {
     BrokerError(
       .conflict,
       "Topic \(topic) already exists in region \(region), and a restore never overwrites a topic: "
-        + "stop its clients and delete it in all regions, or restore into another namespace")
+        + "restore into another namespace with --into, or select only deleted topics with --topic")
   }
 
   // MARK: Importing

@@ -40,6 +40,7 @@ package struct RestoreOperation: MeshOperation {
     guard !request.withGrants || region.existing == nil else {
       throw BackupError(.invalid, "--with-grants needs a new namespace, but \(region.namespace) already exists")
     }
+    let warning: String? = request.atMs == nil ? try await series.laterPacksWarning() : nil
     var plan: RestorePlan
     do {
       plan = try await self.plan(series, at: request.atMs ?? region.unfinished?.atMs, in: region)
@@ -50,6 +51,7 @@ package struct RestoreOperation: MeshOperation {
       plan = try await self.plan(series, at: timeMs, in: region)
     }
     try await RestoreTarget(client, namespace: region.namespace).check(plan.order)
+    plan.storeWarning = warning
     return plan
   }
 

@@ -12,6 +12,7 @@ package struct RestorePlan: OperationPlan {
   let order: RestoreOrder
   let topics: [RestoredTopic]
   let namespacePolicies: NamespacePolicies?
+  var storeWarning: String?
   private let target: RestoreRegion
   private let saved: [TopicCut]
   /// The topics that were themselves being restored at that time.
@@ -67,7 +68,7 @@ package struct RestorePlan: OperationPlan {
     ]
   }
 
-  package var findings: [Finding] { missingData + missingSettings }
+  package var findings: [Finding] { laterData + missingData + limits + missingSettings }
 
   private var gaps: [String] {
     cut.logs.compactMap { id, log in log.survey.gap.map { "\(id.name) after position \($0)" } }.sorted()
@@ -112,6 +113,45 @@ package struct RestorePlan: OperationPlan {
     DeletedSubject(
       subject: subject, atMs: atMs, restoreAtMs: reader.series.coverage.lastTime(before: atMs),
       isEverything: isEverything)
+  }
+
+  /// The window's end is the default time, but need not be the last one that the backup knows of.
+  private var laterData: [Finding] {
+    let (head, coverage): (Manifest, SeriesCoverage) = (reader.series.head, reader.series.coverage)
+    guard atMs == coverage.windows.last?.throughMs else { return [] }
+    var findings: [Finding] = storeWarning.map { [Finding(.operation, .warning, $0)] } ?? []
+    if coverage.coveredThroughMs ?? .min > atMs || head.writtenAtMs > atMs + LogSurvey.skewMs {
+      let text =
+        "The window ends before the last round, at \(BackupWindow.time(head.writtenAtMs)), so later messages are left out"
+      let remedy =
+        "If the backup still runs, first run 'meridian backup status \(series.namespace) --wait'. "
+        + "Otherwise --partial restores what each topic has."
+      findings.append(Finding(.operation, .warning, text, remedy: remedy))
+    }
+    return findings
+  }
+
+  private var limits: [Finding] {
+    var findings: [Finding] = []
+    let denied: [String] = Set(reader.series.head.policies?.residencyDeny ?? []).subtracting(
+      target.existing?.residencyDeny ?? []
+    ).sorted()
+    if !denied.isEmpty {
+      let text: String =
+        target.existing == nil
+        ? "Set any enforced residency rule again. A rule that tenant admins can change denies"
+        : "The backup's residency rules are not added to \(namespace). They deny"
+      findings.append(Finding(.operation, .warning, text, items: denied))
+    }
+    if cut.survey.hasTransactions {
+      let text = "Transactions are restored without their messages and acknowledgements in other "
+      findings.append(Finding(.operation, .notice, text + (reader.scope.topics.isEmpty ? "namespaces" : "topics")))
+    }
+    if reader.scope.topics.isEmpty {
+      findings.append(
+        Finding(.operation, .notice, "A backup has no non-persistent topics, so create any partitioned ones again"))
+    }
+    return findings
   }
 
   private var missingData: [Finding] {

@@ -23,9 +23,14 @@ package struct RestoreRequest: Sendable {
   /// Refuses to guess between several series.
   func chooseSeries(in bucket: BackupBucket) async throws -> SeriesReader {
     var all: [SeriesReader] = []
-    for id in try await bucket.seriesIDs(startingWith: series) { all.append(try await SeriesReader(bucket.series(id))) }
+    let failures: [String] = try await bucket.forEachSeries(startingWith: series) { all.append($0) }
+    if let failure: String = failures.first {
+      throw BackupError(.invalid, failure + (all.isEmpty ? "" : "; to restore another series, choose it with --series"))
+    }
+    // A time must not choose between namespaces: the window of an idle one ends early.
+    let isMixed: Bool = Set(all.map(\.head.series.namespace)).count > 1
     let usable: [SeriesReader] = all.filter { reader in
-      atMs.map { reader.coverage.base(for: $0) != nil } ?? !reader.coverage.bases.isEmpty
+      isMixed || (atMs.map { reader.coverage.base(for: $0) != nil } ?? !reader.coverage.bases.isEmpty)
     }
     for choice in [all, usable] where choice.count == 1 { return choice[0] }
     let choices: [String] = (usable.isEmpty ? all : usable).map {

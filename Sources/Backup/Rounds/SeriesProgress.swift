@@ -13,6 +13,8 @@ struct SeriesProgress: Codable, Equatable, Sendable {
     var isDemanded: Bool = false
     /// The manifest that was the latest when damage was found.
     var damagedThrough: Int64?
+    /// The time in the round's manifest.
+    var writtenAtMs: Int64 = .min
   }
 
   /// After a smaller step back, the window waits for the clock.
@@ -66,7 +68,7 @@ struct SeriesProgress: Codable, Equatable, Sendable {
     next.coverage.coveredThroughMs = Self.later(coverage.coveredThroughMs, round.coveredThroughMs)
     next.coverage.restorableThroughMs = Self.later(coverage.restorableThroughMs, context.restorableThroughMs)
     if !round.packs.isEmpty || context.hasChanges || next.base != base || next.coverage.bases != coverage.bases {
-      next.changedAtMs = nowMs
+      next.changedAtMs = max(nowMs, context.writtenAtMs)
       return next
     }
     let gainMs: Int64 = (next.coverage.restorableThroughMs ?? 0) - (coverage.restorableThroughMs ?? 0)

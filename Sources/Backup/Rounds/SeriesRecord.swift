@@ -53,7 +53,11 @@ struct SeriesRecord: Codable, Equatable, Sendable {
       namespace: "\(namespace)", to: policy.to.url, series: series, keepMs: policy.keepMs, asOfMs: nowMs,
       enabledAtMs: progress.startedAtMs)
     let windows: [BackupWindow] = progress.coverage.windows
-    (status.windowStartMs, status.windowEndMs) = (windows.first?.fromMs, windows.last?.throughMs)
+    // `backup expire` can delete what precedes this base without telling the region.
+    let kept: BackupWindow? = progress.coverage.bases.compactMap(progress.coverage.window).last {
+      roundAtMs - $0.fromMs >= policy.keepMs
+    }
+    (status.windowStartMs, status.windowEndMs) = ((kept ?? windows.first)?.fromMs, windows.last?.throughMs)
     (status.unchangedThroughMs, status.lastChangeMs) = (unchangedThroughMs, progress.changedAtMs)
     (status.baseStartedAtMs, status.backlogBytes) = (progress.baseStartedAtMs, backlogBytes)
     (status.problem, status.damage, status.expiryProblem) = (problem, damage?.text, expiryProblem)

@@ -64,7 +64,8 @@ final class SeriesWriter {
       keepMs: policy.keepMs, idleMs: site.settings.idleMs,
       restorableThroughMs: nextHorizon.advance(by: round, started: started, finished: .now()),
       hasChanges: !manifest.deletions.isEmpty || manifest.policies != written?.policies
-        || policy.keepMs != written?.keepMs, isDemanded: isDemanded, damagedThrough: record.damage?.manifest)
+        || policy.keepMs != written?.keepMs, isDemanded: isDemanded, damagedThrough: record.damage?.manifest,
+      writtenAtMs: manifest.writtenAtMs)
     var next: (name: ManifestName, progress: SeriesProgress)?
     if let progress = record.progress.following(round, context) {
       (manifest.packs, manifest.coverage) = (round.packs, progress.coverage)

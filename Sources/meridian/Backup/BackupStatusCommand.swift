@@ -1,3 +1,4 @@
+import Backup
 import ClientCommands
 import Commands
 import EventLoops
@@ -36,7 +37,7 @@ struct BackupStatusCommand: AsyncParsableCommand {
     ProgressLine.begin("Waiting for the backup", json: admin.json)
     do {
       try show([
-        await withTimeout(timeout?.amount ?? .hours(24 * 365)) { try await Self.cover(first.asOfMs, in: region) }
+        await withTimeout(timeout?.amount ?? .hours(24 * 365)) { try await Self.cover(first, in: region) }
       ])
     } catch is TimeoutError {
       try show([await region.status()])
@@ -44,21 +45,24 @@ struct BackupStatusCommand: AsyncParsableCommand {
     }
   }
 
-  private static func cover(_ calledAtMs: Int64, in region: BackupRegion) async throws -> BackupStatus {
-    var (targetMs, backoffMs, hasWarned): (Int64?, Int64, Bool) = (nil, 100, false)
+  private static func cover(_ first: BackupStatus, in region: BackupRegion) async throws -> BackupStatus {
+    var (wait, backoffMs, hasWarned): (BackupWait, Int64, Bool) = (BackupWait(since: first), 100, false)
     while true {
       let status: BackupStatus = try await region.statusAfterRound()
-      if let endMs = status.windowEndMs, endMs >= calledAtMs {
-        let neededMs: Int64 = targetMs ?? min(status.lastChangeMs ?? .max, status.asOfMs) + BackupStatus.settlingMs
-        if endMs >= neededMs { return status }
-        if targetMs == nil { backoffMs = 100 }
-        targetMs = neededMs
+      let targetMs: Int64? = wait.targetMs
+      if wait.isOver(at: status) {
+        if wait.isInHole(of: status) {
+          Output.note(
+            "warning: \(time(first.asOfMs)) is in a hole; the backup lacks the messages that were trimmed during it\n")
+        }
+        return status
       }
+      if wait.targetMs != targetMs { backoffMs = 100 }
       ProgressLine.update(status.problem ?? (status.baseStartedAtMs == nil ? "" : "writing a base"))
       if let problem = status.problem, backoffMs > 3000, !exchange(&hasWarned, with: true) {
         Output.note("warning: still waiting: \(problem)\n")
       }
-      let restMs: Int64 = min((targetMs ?? 0) - status.asOfMs, BackupStatus.settlingMs)
+      let restMs: Int64 = min((wait.targetMs ?? 0) - status.asOfMs, BackupStatus.settlingMs)
       try await pause(for: .milliseconds(max(backoffMs, restMs + 10)))
       backoffMs = min(backoffMs * 2, 5000)
     }

@@ -102,6 +102,7 @@ struct BackupVerifyCommand: AsyncParsableCommand {
       Output.line(
         "  Entries:  \(counts.equalEntries) equal in the region, \(counts.entriesOnlyInBackup) no longer stored there")
     }
+    if let warning = report.warning { Output.line("  Warning:  \(warning)") }
     if !report.problems.isEmpty { Output.line("  Problems: \(report.problems.count + report.unlistedProblems)") }
   }
 }

@@ -91,21 +91,30 @@ import Topics
     #expect(gibibytes(free: []) == nil)
   }
 
-  @Test func aStoreThatHangsTakesABoundedPartOfTheMemoryBudget() async throws {
+  @Test(arguments: [1, 50]) func aStoreThatHangsTakesABoundedPartOfTheMemoryBudget(namespaces: Int) async throws {
     let series = try WrittenSeries()
     let hanging = series.objects.hooked { _, _ in try await pause(for: TimeAmount.seconds(3600)) }
     let store = BackupBucket(store: hanging, prefix: "vault", keys: series.store.bucket.keys).series("abc123")
     let (memory, loop) = (MemoryBudget(limit: 8 << 20), MultiThreadedEventLoopGroup.singleton.any())
     let entry = WrittenSeries.entry(0, [UInt8](repeating: 7, count: 64 << 10))
-    let writer = Task(on: loop) { [topic = series.topic] in
-      let packs = PackUploader(to: store, base: nil, memory: memory, on: loop)
-      for _ in 0..<200 { try await packs.add { $0.add([entry], of: topic, after: .earliest, through: entry.position) } }
+    let share = CaptureMemory(of: memory)
+    var writers: [Task<Void, any Error>] = []
+    for _ in 0..<namespaces {
+      writers.append(
+        Task(on: loop) { [topic = series.topic] in
+          let packs = PackUploader(to: store, base: nil, memory: share, on: loop)
+          for _ in 0..<200 {
+            await share.reserve(64 << 10)
+            defer { share.charge(-(64 << 10)) }
+            try await packs.add { $0.add([entry], of: topic, after: .earliest, through: entry.position) }
+          }
+        })
+      try await pause(for: TimeAmount.seconds(1))
     }
-    try await pause(for: TimeAmount.seconds(60))
     #expect(memory.bytesInUse > 0 && !memory.isTight)
-    writer.cancel()
-    await #expect(throws: CancellationError.self) { try await writer.value }
+    for writer in writers { writer.cancel() }
+    for writer in writers { await #expect(throws: CancellationError.self) { try await writer.value } }
     try await pause(for: TimeAmount.seconds(1))
-    #expect(memory.bytesInUse == 0)
+    #expect(memory.bytesInUse == 0 && share.inFlight.bytesInUse == 0)
   }
 }

@@ -121,6 +121,34 @@ private struct Pipeline {
 }
 
 @Suite(.oneCore) struct PipelineCutTests {
+  @Test func transactionsLongAfterTheCutAreNotKept() async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    try await series.endRound(at: 1000)
+    for number in 1...100 {
+      var front = BrokerEntryMetadataView()
+      front.transaction = TransactionID(coordinator: 0, number: UInt64(number))
+      log.add("later", at: 2000 + 100 * Int64(number), front: front)
+    }
+    series.save(&log, at: 20_000)
+    try await series.endRound(at: 20_000)
+    let restored = try await series.restore(at: 2000)
+    #expect(restored.cut.transactions.candidateCount == 5 && restored.labels["t"] == [])
+  }
+
+  @Test func anOutputThatWasInFlightIsNotRestoredWithoutItsTransaction() async throws {
+    var (series, log, front) = (try ScriptedSeries(), try ScriptedLog("t"), BrokerEntryMetadataView())
+    try await series.endRound(at: 1000)
+    log.add("confirmed", at: 1998)
+    series.save(&log, at: 2000)
+    try await series.endRound(at: 2000, restorableMs: 1000)
+    // Its intent and its markers follow a transaction that is still open.
+    front.transaction = TransactionID(coordinator: 0, number: 1)
+    log.add("in flight", at: 1999, front: front)
+    series.save(&log, at: 3000)
+    try await series.endRound(at: 3000, restorableMs: 2000)
+    #expect(try await series.restore(at: 2000).labels["t"] == ["confirmed"])
+  }
+
   @Test(arguments: UInt64(1)...4) func anInputIsAcknowledgedExactlyIfItsOutputIsRestored(seed: UInt64) async throws {
     var pipeline = try Pipeline(seed: seed)
     let series = try await pipeline.backUp()

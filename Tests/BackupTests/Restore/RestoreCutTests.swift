@@ -119,6 +119,19 @@ import Testing
     #expect(topic.schemas == Array(schemas.prefix(2)))
   }
 
+  @Test func theChunksOfAMessageCanHaveDifferentPublishTimes() async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    for (index, label) in ["abandoned0", "a0", "a1"].enumerated() {
+      log.add(label, at: 500) {
+        ($0.uuid, $0.chunkID, $0.numChunksFromMessage) = ("a", Int32(label.suffix(1)), 2)
+        $0.publishTimeMs = numericCast(index + 1)
+      }
+    }
+    series.save(&log, at: 1000)
+    try await series.endRound(at: 1000)
+    #expect(try await series.restore(at: 1000).labels["t"] == ["a0", "a1"])
+  }
+
   @Test func aMissingRunIsAGap() async throws {
     var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
     for label in ["a", "b", "c"] { log.add(label, at: 500) }

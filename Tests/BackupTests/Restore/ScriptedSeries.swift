@@ -87,7 +87,7 @@ struct ScriptedSeries {
 
   mutating func endRound(at timeMs: Int64, restorableMs: Int64? = nil) async throws {
     if last == nil { coverage.bases = [SavedBase(firstManifest: 1, lastManifest: 1, completedAtMs: timeMs)] }
-    coverage.restorableThroughMs = restorableMs ?? timeMs
+    (coverage.coveredThroughMs, coverage.restorableThroughMs) = (timeMs, restorableMs ?? timeMs)
     let written = try await store.write(exchange(&pack, with: PackBuilder()), base: last == nil ? 1 : nil)
     last = try await store.write(
       Manifest(
@@ -99,7 +99,7 @@ struct ScriptedSeries {
   func restore(at timeMs: Int64, since: Int64? = nil, in region: String = "us") async throws -> Restored {
     let scope = CutScope(
       source: OriginKey(region: "us", incarnation: 1), base: coverage.bases[0], atMs: timeMs, targetRegion: region,
-      sinceMs: since)
+      sinceMs: since, reachMs: 500)
     let series = try await SeriesReader(store)
     let reader = CutReader(series: series, scope: scope, loop: MultiThreadedEventLoopGroup.singleton.next())
     let cut = try await reader.decide()

@@ -94,6 +94,33 @@ struct SeriesProgressTests {
     #expect(series.progress.baseStartedAtMs == nil)
   }
 
+  @Test func theStatusOmitsWhatACommandMayHaveExpired() throws {
+    var series: Series = .open
+    for timeMs: Int64 in [1_000_200, 1_000_300, 1_000_400] { series.round(at: timeMs) }
+    let policy = BackupPolicy(to: BackupLocation("s3://b"), keyFile: "/k", keepMs: 1_000_000)
+    for (nowMs, startMs): (Int64, Int64) in [(2_000_309, 110), (2_000_310, 1_000_310)] {
+      var record = SeriesRecord(series: "ab", nowMs: nowMs)
+      record.progress = series.progress
+      #expect(
+        record.status(of: try NamespaceName("a/b"), policy, intervalMs: 1000, nowMs: nowMs).windowStartMs == startMs)
+    }
+  }
+
+  @Test func aWaitOutlastsClocksThatAreAheadOrSetBack() {
+    func status(at nowMs: Int64, end: Int64, changed: Int64) -> BackupStatus {
+      var status = BackupStatus(namespace: "a/b", to: "", series: "ab", keepMs: 1, asOfMs: nowMs, enabledAtMs: 0)
+      (status.windowEndMs, status.lastChangeMs) = (end, changed)
+      return status
+    }
+    var wait = BackupWait(since: status(at: 10_000, end: 60_000, changed: 0))
+    let setBack: [Bool] = [10_100, 60_001].map {
+      wait.isOver(at: status(at: $0, end: max($0, 60_000), changed: 10_050))
+    }
+    wait = BackupWait(since: status(at: 10_000, end: 9000, changed: 0))
+    let ahead: [Bool] = [10_100, 17_999, 18_000].map { wait.isOver(at: status(at: $0, end: $0, changed: 13_000)) }
+    #expect(setBack == [false, true] && ahead == [false, false, true])
+  }
+
   @Test func noticesAClockThatWasSetBack() {
     var series: Series = .open
     series.round(at: 500_000)

@@ -2,7 +2,7 @@ import EventLoops
 
 /// The random parts of names and keys.
 enum ObjectNames {
-  /// `TIME-RANDOM`. The time is only for people who list the bucket.
+  /// `TIME-RANDOM`.
   static func unique() -> String { "\(max(0, WallClock.nowMs()))-\(hex(randomBytes(8)))" }
 
   static func isUnique(_ name: some StringProtocol) -> Bool {

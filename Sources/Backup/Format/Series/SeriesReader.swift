@@ -56,6 +56,21 @@ package struct SeriesReader: Sendable {
     return reader.firstNumber > firstNumber ? reader : nil
   }
 
+  /// A warning if packs are newer than the newest manifest. Nothing else in a store shows that later ones were removed.
+  func laterPacksWarning() async throws -> String? {
+    let own: Set<String> = Set(head.packs.map(\.name))
+    var lastMs: Int64 = head.writtenAtMs
+    try await store.bucket.list(store.packsPath) { name, _ in
+      guard ObjectNames.isUnique(name), !own.contains(name), let timeMs = Int64(name.prefix { $0 != "-" }) else {
+        return
+      }
+      lastMs = max(lastMs, timeMs)
+    }
+    guard lastMs > head.writtenAtMs else { return nil }
+    return "The store has packs until \(BackupWindow.time(lastMs)), after manifest \(headName): "
+      + "a round has not finished, or later manifests are missing"
+  }
+
   /// Visits the chain's manifests in order, until `visit` returns false.
   func forEachManifest(from first: Int64, through last: Int64 = .max, _ visit: (Manifest) async throws -> Bool)
     async throws

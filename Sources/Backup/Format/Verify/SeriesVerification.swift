@@ -12,6 +12,7 @@ package struct SeriesVerification {
     package var packs: Int = 0
     package var bytes: Int64 = 0
     package var comparison: RegionComparison.Counts?
+    package var warning: String?
     package private(set) var problems: [String] = []
     package private(set) var unlistedProblems: Int = 0
 
@@ -32,6 +33,7 @@ package struct SeriesVerification {
     _ reader: SeriesReader, against region: VerifiedNamespace? = nil, progress: (String) -> Void = { _ in }
   ) async throws -> Report {
     var verification = SeriesVerification(reader)
+    verification.report.warning = try await reader.laterPacksWarning()
     try await verification.readAll(progress)
     var report: Report = verification.report
     if !report.problems.isEmpty, let later = try await reader.reopenedAfterExpiry() {

@@ -13,6 +13,8 @@ struct CutScope: Sendable {
   /// Without partition suffixes. Empty for all topics.
   var topics: Set<TopicName> = []
   var order: CompactionOrder = .log
+  /// How far beyond the time transactions are first followed. It affects only memory and speed.
+  var reachMs: Int64 = 60_000
 
   func includes(_ topic: TopicName) -> Bool {
     !topic.isSystemTopic && (topics.isEmpty || topics.contains(topic.partitionedTopic))

@@ -34,7 +34,8 @@ struct LogCut: Sendable {
 
   mutating func findEnd(in entries: LogEntries, atMs: Int64) {
     guard end == .latest, let tail: Position = survey.tail?.after else { return }
-    end = entries.first { $0.position > tail && Self.storedAtMs($0) > atMs }?.position ?? .latest
+    let limit: Position = survey.limit
+    end = entries.first { $0.position > limit || $0.position > tail && Self.storedAtMs($0) > atMs }?.position ?? .latest
   }
 
   mutating func apply(_ intent: SavedIntent) { cursors[intent.subscription]?.apply(intent) }
@@ -79,7 +80,7 @@ struct LogCut: Sendable {
       })
   }
 
-  private static func storedAtMs(_ entry: LogEntry) -> Int64 {
+  static func storedAtMs(_ entry: LogEntry) -> Int64 {
     entry.payload.withUnsafeReadableBytes { EntrySummary($0)?.storedAtMs ?? 0 }
   }
 

@@ -9,6 +9,8 @@ struct RoundPlace: Sendable {
   let isDuringBase: Bool
   /// Whether the round ended well before that time, whatever a broker's clock has stamped on its entries.
   let isPast: Bool
+  /// Whether an earlier round has covered that time, so that these entries were confirmed after it, whatever their stamps say.
+  let isFuture: Bool
 }
 
 /// What the indexes say about one topic or partition at one time.
@@ -38,6 +40,8 @@ struct LogSurvey: Sendable {
   private(set) var schemas: SchemaSurvey = .init()
   /// The first run that may have an entry after the cut.
   private(set) var tail: (after: Position, manifest: Int64)?
+  /// The cut ends here at the latest.
+  private(set) var limit: Position = .latest
   /// Of the runs up to the cut, including entries that were trimmed by then.
   private(set) var bytes: Int64 = 0
 
@@ -64,11 +68,11 @@ struct LogSurvey: Sendable {
   mutating func add(_ run: SavedRun, at place: RoundPlace) {
     guard run.through > reached else { return }
     if run.after > reached { firstGap = firstGap ?? reached }
-    if place.isPast { tail = nil }
+    if place.isPast { (tail, limit) = (nil, .latest) } else if place.isFuture { limit = min(limit, reached) }
     if tail == nil { bytes += Int64(run.bytes) }
     if let known = tail {
       tail = (known.after, min(known.manifest, place.manifest))
-    } else if !place.isPast, run.latestMs ?? .min > atMs {
+    } else if !place.isPast, place.isFuture || run.latestMs ?? .min > atMs {
       tail = (reached, place.manifest)
     }
     reached = run.through

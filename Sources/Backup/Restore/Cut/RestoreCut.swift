@@ -19,11 +19,16 @@ struct RestoreCut: Sendable {
   private(set) var pass: Pass = .tail
   /// Until the transactions are decided, it includes the logs that are not restored, since they can have markers.
   private(set) var logs: [SavedTopicID: LogCut]
-  private var transactions: TransactionCut
+  private(set) var transactions: TransactionCut
+  private let reachMs: Int128
   private var scope: CutScope { survey.scope }
 
-  init(_ survey: SeriesSurvey) {
-    (self.survey, transactions) = (survey, TransactionCut(local: survey.scope.source))
+  init(_ survey: SeriesSurvey) { self.init(survey, reachMs: Int128(survey.scope.reachMs)) }
+
+  private init(_ survey: SeriesSurvey, reachMs: Int128) {
+    (self.survey, self.reachMs) = (survey, reachMs)
+    transactions = TransactionCut(
+      local: survey.scope.source, horizonMs: Int64(clamping: Int128(survey.scope.atMs) + reachMs))
     logs = survey.logs.mapValues { LogCut($0, sinceMs: survey.scope.sinceMs) }
   }
 
@@ -74,6 +79,10 @@ struct RestoreCut: Sendable {
   mutating func finishPass() {
     if pass == .commits {
       for intent in transactions.decide() { logs[intent.topic]?.apply(intent) }
+      guard !transactions.exceedsHorizon else {
+        self = RestoreCut(survey, reachMs: 4 * reachMs)
+        return
+      }
       let existing: [TopicName: SavedTopicID] = survey.existingLogs(extended: transactions.extended)
       logs = logs.filter { existing[$0.key.name] == $0.key }
     }

@@ -18,6 +18,8 @@ struct SeriesSurvey: Sendable {
   private(set) var inboundLagMs: [String: Int64] = [:]
   private(set) var hasTransactions: Bool = false
   private(set) var hasSpecialEntries: Bool = false
+  /// The first manifest with which all topics are saved through the time.
+  private var covering: Int64 = .max
   private var deleted: Set<SavedTopicID> = []
   private var earlier: [TopicName: Record] = [:]
   private var later: [TopicName: Record] = [:]
@@ -25,6 +27,7 @@ struct SeriesSurvey: Sendable {
   init(_ scope: CutScope) { self.scope = scope }
 
   mutating func add(_ manifest: Manifest) {
+    if manifest.coverage.coveredThroughMs ?? .min >= scope.atMs { covering = min(covering, manifest.number) }
     if isEarlier(manifest) { (policies, inboundLagMs) = (manifest.policies ?? policies, manifest.inboundLagMs) }
     let order: RestoreOrder? = manifest.policies?.restore
     if isEarlier(manifest) || order?.startedAtMs ?? .max <= scope.atMs { unfinishedRestore = order }
@@ -40,7 +43,8 @@ struct SeriesSurvey: Sendable {
 
   mutating func add(_ index: PackIndex, of manifest: Manifest) {
     let place = RoundPlace(
-      manifest: manifest.number, isDuringBase: manifest.number <= scope.base.lastManifest, isPast: isPast(manifest))
+      manifest: manifest.number, isDuringBase: manifest.number <= scope.base.lastManifest, isPast: isPast(manifest),
+      isFuture: manifest.number > max(covering, scope.base.lastManifest))
     let empty = LogSurvey(atMs: scope.atMs)
     for state in index.states { logs[state.topic, default: empty].add(state, at: place) }
     for run in index.runs {

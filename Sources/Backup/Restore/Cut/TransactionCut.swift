@@ -51,6 +51,10 @@ struct TransactionCut: Sendable {
   }
 
   private let local: OriginKey
+  /// After an outage of the store, hours of entries follow the cut. Of those after this time, only the IDs are kept.
+  private let horizonMs: Int64
+  private var distant: TransactionSet = .init()
+  private var distantTopics: Set<SavedTopicID> = []
   private var candidates: [TransactionID: Candidate] = [:]
   /// Intents of other transactions, until their marker. An aborted transaction's intents get none.
   private var waiting: [Part: [SavedIntent]] = [:]
@@ -58,7 +62,12 @@ struct TransactionCut: Sendable {
   /// The topics in which entries after the cut may be restored.
   private(set) var extended: Set<SavedTopicID> = []
 
-  init(local: OriginKey) { self.local = local }
+  init(local: OriginKey, horizonMs: Int64) { (self.local, self.horizonMs) = (local, horizonMs) }
+
+  var candidateCount: Int { candidates.count }
+
+  /// Whether the decision is void, because a restored transaction has an entry beyond the horizon.
+  var exceedsHorizon: Bool { candidates.contains { $0.value.isRestored && distant.contains($0.key) } }
 
   /// Returns the intents that the entry commits.
   mutating func add(_ entry: LogEntry, of run: SavedRun, isWithinCut: Bool, isNeeded: (SavedIntent) -> Bool) throws
@@ -66,7 +75,12 @@ struct TransactionCut: Sendable {
   {
     guard let stamp = entry.payload.withUnsafeReadableBytes(TransactionStamp.init) else { return [] }
     let id: TransactionID = stamp.id
-    if !isWithinCut, candidates[id] == nil { candidates[id] = Candidate() }
+    if !isWithinCut, distantTopics.contains(run.topic) || LogCut.storedAtMs(entry) > horizonMs {
+      distantTopics.insert(run.topic)
+      distant.insert(id)
+      return []
+    }
+    if !isWithinCut || distant.contains(id), candidates[id] == nil { candidates[id] = Candidate() }
     guard stamp.isRecord else {
       // A compacted view has no markers.
       if run.isView, isWithinCut { candidates[id]?.isRestored = true }
