@@ -149,6 +149,32 @@ private struct Pipeline {
     #expect(try await series.restore(at: 2000).labels["t"] == ["confirmed"])
   }
 
+  @Test(arguments: [nil, 9100, 19_000] as [Int64?])
+  func aCommitInTheNextActiveRegionCountsBeforeItsMarkerArrives(markerMs: Int64?) async throws {
+    var (series, log, front) = (try ScriptedSeries(), try ScriptedLog("t"), BrokerEntryMetadataView())
+    series.save(&log, at: 1000) { $0.subscriptions = [SavedSubscription(name: "s", markDelete: .earliest)] }
+    try await series.endRound(at: 1000)
+    log.add("input", at: 1100)
+    front.transaction = TransactionID(coordinator: 0, number: 1)
+    var body = IntentBody(AcknowledgementClaim(), resetToken: 0)
+    body.claim.insert(ScriptedLog.position(0))
+    let intent = TransactionRecord.intent(
+      .init(subscription: Name("s"), horizon: ScriptedLog.position(0), body: body.encoded))
+    log.add(intent.entry(publishTimeMs: 1), at: 1200, front: front)
+    log.add("output", at: 1300, front: front)
+    if let markerMs {
+      front.origin = OriginStamp(region: "eu", incarnation: 2, ledgerID: 90, entryID: 0)
+      let marker = TransactionRecord.marker(
+        .init(outcome: .committed, isImmediate: false, participants: [:], entries: 2, first: .earliest))
+      log.add(marker.entry(publishTimeMs: 1), at: markerMs, front: front)
+    }
+    series.save(&log, at: 20_000)
+    try await series.endRound(at: 20_000)
+    let (before, after) = (try await series.restore(at: 1250), try await series.restore(at: 9000))
+    #expect(before.labels["t"] == ["input"] && before.subscriptions["t"]?.first?.acknowledged == [])
+    #expect(after.labels["t"] == ["input", "output"] && after.subscriptions["t"]?.first?.acknowledged == [0..<1])
+  }
+
   @Test(arguments: UInt64(1)...4) func anInputIsAcknowledgedExactlyIfItsOutputIsRestored(seed: UInt64) async throws {
     var pipeline = try Pipeline(seed: seed)
     let series = try await pipeline.backUp()

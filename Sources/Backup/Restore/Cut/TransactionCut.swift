@@ -32,6 +32,9 @@ struct SavedIntent: Sendable {
 ///
 /// A backup has only committed messages, so a transaction that lies wholly within the cut needs neither a decision nor
 /// memory. The entries after the cut are therefore added first, to learn which transactions do.
+///
+/// After a failover, a region can apply the commit of its own transaction long before the new active region's markers arrive,
+/// and its cursors then have the acknowledgements. Such a transaction is restored if its messages are within the cut.
 struct TransactionCut: Sendable {
   private struct Message {
     let topic: SavedTopicID
@@ -58,6 +61,10 @@ struct TransactionCut: Sendable {
   private var candidates: [TransactionID: Candidate] = [:]
   /// Intents of other transactions, until their marker. An aborted transaction's intents get none.
   private var waiting: [Part: [SavedIntent]] = [:]
+  /// The parts with local messages and no local marker within the cut.
+  private var unmarked: Set<Part> = []
+  /// The transactions with a message or a local record after the cut.
+  private var continuing: TransactionSet = .init()
   private var claimed: [SavedTopicID: AcknowledgedMessages] = [:]
   /// The topics in which entries after the cut may be restored.
   private(set) var extended: Set<SavedTopicID> = []
@@ -75,6 +82,8 @@ struct TransactionCut: Sendable {
   {
     guard let stamp = entry.payload.withUnsafeReadableBytes(TransactionStamp.init) else { return [] }
     let id: TransactionID = stamp.id
+    let isLocal: Bool = entry.payload.withUnsafeReadableBytes { EntrySummary($0)?.hasOrigin != true }
+    if !isWithinCut, isLocal || !stamp.isRecord { continuing.insert(id) }
     if !isWithinCut, distantTopics.contains(run.topic) || LogCut.storedAtMs(entry) > horizonMs {
       distantTopics.insert(run.topic)
       distant.insert(id)
@@ -84,6 +93,7 @@ struct TransactionCut: Sendable {
     guard stamp.isRecord else {
       // A compacted view has no markers.
       if run.isView, isWithinCut { candidates[id]?.isRestored = true }
+      if isLocal, isWithinCut, !run.isView { unmarked.insert(Part(id: id, topic: run.topic)) }
       guard candidates[id] != nil else { return [] }
       let message = Message(topic: run.topic, position: entry.position, origin: .init(of: entry, local: local))
       candidates[id]?.messages.append(message)
@@ -93,6 +103,7 @@ struct TransactionCut: Sendable {
     switch try MessageMetadataView(header.metadata).markerType.flatMap(TransactionMarkerType.init) {
     case .commit where isWithinCut:
       candidates[id]?.isRestored = true
+      if isLocal { unmarked.remove(Part(id: id, topic: run.topic)) }
       return waiting.removeValue(forKey: Part(id: id, topic: run.topic)) ?? []
     case .intent:
       let intent = try SavedIntent(header, at: entry.position, of: run.topic)
@@ -108,7 +119,9 @@ struct TransactionCut: Sendable {
 
   /// Call it after the last entry. Returns the remaining intents that take effect.
   mutating func decide() -> [SavedIntent] {
-    var intents: [SavedIntent] = []
+    let handedOver: Set<TransactionID> = Set(unmarked.map(\.id).filter { !continuing.contains($0) })
+    for id in handedOver { candidates[id]?.isRestored = true }
+    var intents: [SavedIntent] = waiting.filter { handedOver.contains($0.key.id) }.flatMap(\.value)
     var added: [TransactionID: Candidate] = candidates.filter(\.value.isRestored)
     while !added.isEmpty {
       for (id, candidate) in added {
@@ -122,6 +135,7 @@ struct TransactionCut: Sendable {
       added = candidates.filter { $0.value.messages.contains(where: isClaimed) }
     }
     (candidates, waiting) = (candidates.mapValues { Candidate(isRestored: $0.isRestored) }, [:])
+    (unmarked, continuing) = ([], TransactionSet())
     return intents
   }
 
