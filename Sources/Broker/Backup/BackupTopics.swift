@@ -115,8 +115,10 @@ package struct BackupTopics: Sendable {
     guard context.policies.isBeingDeleted(name) else {
       return try await broker.topics.loadIndexed(name, createIfMissing: false, isReplicator: false)
     }
-    let namespace: NamespacePolicies? = try await context.policies.read(.namespace(name.namespace), NamespacePolicies.self)
-    let policies: EffectivePolicies = try await broker.resolver.effectivePolicies(name, namespace ?? NamespacePolicies())
+    let namespace: NamespacePolicies? = try await context.policies.read(
+      .namespace(name.namespace), NamespacePolicies.self)
+    let policies: EffectivePolicies = try await broker.resolver.effectivePolicies(
+      name, namespace ?? NamespacePolicies())
     let topic: Topic = try await context.loader.load(name, record: record, policies: policies, on: group.next()) {
       try await context.ownership?.confirm(name)
     }

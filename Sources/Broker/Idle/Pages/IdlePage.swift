@@ -58,7 +58,9 @@ struct IdlePage: Equatable, Sendable {
       buffer.writeInteger(UInt16(truncatingIfNeeded: text.utf8.count))
       buffer.writeString(text)
     }
-    let flags: [Bool] = [profile.keepsMessages, profile.isReadyForFailover, profile.sleepsThroughEpochs, profile.backup != nil]
+    let flags: [Bool] = [
+      profile.keepsMessages, profile.isReadyForFailover, profile.sleepsThroughEpochs, profile.backup != nil,
+    ]
     let numbers: [Int64] = [
       Int64(profile.subscriptions), Int64(profile.replicatedSubscriptions), Int64(profile.quorum?.regions ?? -1),
       profile.quorum?.maxLagMs ?? 0,
