@@ -7,10 +7,17 @@ import signal
 import subprocess
 
 import pytest
+import requests
 
-from meridian import BINARY, Region, eventually
+from backups import publish, read_all
+from guarded import bearer
+from meridian import BINARY, Region, eventually, free_ports
+from object_stores import EAGER, OffloadingRegion
 from processes import Cluster, run
 from releases import V0_3_0
+from sites import Sites
+from test_offload import publish as publish_ledgers
+from test_offload import wait_until_only_offloaded
 from test_topic_lifecycle import joined
 
 NAMESPACE = "namespaces/demo/orders"
@@ -61,10 +68,11 @@ def test_the_estimate_counts_replicated_messages(sites):
     report = eventually(estimate)
     assert report["estimatedBytes"] == pytest.approx(report["usage"]["bytesPerSecond"] * 86_400 * 2, abs=1)
     assert 0 < report["usage"]["freeDiskBytes"] < 1.9 * shutil.disk_usage(eu.directory).free
-    assert "Invalid protection time" in cli(eu, "namespaces", "protect", "demo/orders", "--keep", "0", code=1)
+    assert "Invalid protection time" in cli(eu, "namespaces", "protect", "demo/orders", "--keep", "0s", code=1)
+    assert "missing a unit" in cli(eu, "namespaces", "protect", "demo/orders", "--keep", "24", code=64)
 
 
-@pytest.mark.parametrize("mistake", ["ttl", "truncate", "clear", "unsubscribe"])
+@pytest.mark.parametrize("mistake", ["ttl", "eviction", "truncate", "clear", "unsubscribe"])
 def test_a_mistake_is_undone(sites, mistake):
     us, eu = sites
     topic = f"demo/orders/{mistake}"
@@ -86,6 +94,10 @@ def test_a_mistake_is_undone(sites, mistake):
 
         eventually(expire, every=0.3)
         eu.topic("DELETE", "ttl/messageTTL")
+    elif mistake == "eviction":
+        eu.topic("POST", "eviction/backlogQuota", {"limitSize": 1, "policy": "consumer_backlog_eviction"})
+        eventually(lambda: eu.admin("GET", "brokers/backlog-quota-check") or backlog() == 0)
+        eu.topic("DELETE", "eviction/backlogQuota")
     elif mistake == "truncate":
         cli(eu, "topics", "truncate", topic)
     else:
@@ -116,6 +128,70 @@ def region(tmp_path):
         region.stop()
 
 
+def test_a_backlog_limit_drops_replication_but_no_message(region):
+    topic, payloads = "persistent/public/safe/far", [bytes([n]) * 100_000 for n in range(15)]
+    region.admin("PUT", "clusters/down", {"brokerServiceUrlTls": f"pulsar+ssl://127.0.0.1:{free_ports(1)[0]}"})
+    region.admin("POST", "tenants/public", {"allowedClusters": [region.name, "down"]})
+    region.admin("POST", "namespaces/public/safe/replication", [region.name, "down"])
+    region.admin("POST", "namespaces/public/safe/replicationBacklogLimit", {"maxBytes": 1 << 20, "action": "drop"})
+    publish(region.url, "public/safe/far", payloads[:1])
+    region.admin("PUT", f"{topic}/unload")
+    publish(region.url, "public/safe/far", payloads[1:])
+    eventually(lambda: region.admin("GET", f"{topic}/stats")["replication"]["down"]["gaps"])
+
+    def after_trimming():
+        region.admin("PUT", f"{topic}/unload")
+        region.admin("POST", f"{topic}/trim")
+        return read_all(region.url, "public/safe/far")
+
+    assert after_trimming() == payloads
+    region.admin("POST", "namespaces/public/safe/replication", [region.name])
+    assert after_trimming() == payloads
+    cli(region, "namespaces", "unprotect", "public/safe")
+    eventually(lambda: after_trimming() == [])
+
+
+def test_offloaded_data_stays_until_unprotect(tmp_path):
+    name, tier = "public/default", tmp_path / "tier"
+    settings = {"managedLedgerOffloadDriver": "filesystem", "fileSystemURI": f"file://{tier}"}
+    with OffloadingRegion(tmp_path, **EAGER | settings) as region:
+        cli(region.start(), "namespaces", "protect", name, "--keep", "1h")
+        region.admin("POST", f"namespaces/{name}/retention", {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0})
+        region.admin("PUT", f"namespaces/{name}/offloadThreshold", 0)
+        payloads = publish_ledgers(region, f"{name}/t")
+        wait_until_only_offloaded(region, f"{name}/t")
+        region.admin("DELETE", f"namespaces/{name}/removeOffloadPolicies")
+        cli(region, "topics", "truncate", f"{name}/t")
+        region.admin("PUT", f"persistent/{name}/t/unload")
+        region.admin("POST", f"persistent/{name}/t/trim")
+        assert read_all(region.url, f"{name}/t") == payloads
+        cli(region, "namespaces", "unprotect", name)
+        eventually(lambda: not [path for path in tier.rglob("*") if path.is_file()])
+
+
+def test_only_a_superuser_moves_protected_data_to_another_store(tmp_path):
+    own = {
+        "managedLedgerOffloadDriver": "aws-s3",
+        "s3ManagedLedgerOffloadServiceEndpoint": f"http://127.0.0.1:{free_ports(1)[0]}",
+        "s3ManagedLedgerOffloadBucket": "own",
+        "s3ManagedLedgerOffloadCredentialId": "id",
+        "s3ManagedLedgerOffloadCredentialSecret": "secret",
+    }
+    with Sites(
+        tmp_path, ["us"], managedLedgerOffloadDriver="filesystem", fileSystemURI=f"file://{tmp_path}/tier"
+    ) as sites:
+        us = sites.us
+        us.admin("PUT", "tenants/demo", {"adminRoles": ["alice"], "allowedClusters": ["us"]})
+        us.admin("PUT", NAMESPACE, {"protection": {"keepSeconds": 60}})
+        us.admin("PUT", "persistent/demo/orders/t")
+        for path in NAMESPACE, "persistent/demo/orders/t":
+            url, alice = f"{us.admin_url}/admin/v2/{path}/offloadPolicies", bearer(us.token("alice"))
+            assert "protected namespace" in requests.post(url, json=own, headers=alice, timeout=30).text
+            same = {"managedLedgerOffloadDriver": "filesystem", "fileSystemURI": us.settings["fileSystemURI"]}
+            assert requests.post(url, json=same, headers=alice, timeout=30).ok
+        us.admin("POST", f"{NAMESPACE}/offloadPolicies", same | {"fileSystemURI": f"file://{tmp_path}/other"})
+
+
 def test_doctor_names_protection_when_a_disk_is_full(region, tmp_path):
     region.stop()
     settings = tmp_path / "full.conf"
@@ -131,7 +207,7 @@ def test_an_earlier_release_does_not_start_while_a_namespace_is_protected(region
     ports = [f"--pulsar-port={region.pulsar_port}", f"--admin-port={region.admin_port}"]
     command = [V0_3_0.binary, "standalone", "--data", region.directory / "data", "--bind-address=127.0.0.1", *ports]
     ended = subprocess.run(command, capture_output=True, text=True, timeout=60)
-    assert ended.returncode != 0 and "namespace protection needs a later release" in ended.stdout + ended.stderr
+    assert ended.returncode != 0 and "do NOT rename: first run 'namespaces unprotect'" in ended.stdout + ended.stderr
     region.start()
     region.admin("POST", f"{topic}/trim")
     cli(region, "topics", "create-subscription", "public/safe/t", "-s", "s", "--messageId", "earliest")

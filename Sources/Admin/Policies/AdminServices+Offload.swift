@@ -25,6 +25,7 @@ extension AdminServices {
         request, to: "change the driver or endpoint that the key of \(topic) is used with; set them on that topic first"
       )
     }
+    try await authorizeMove(to: OffloadPolicy(namespace: OffloadFields(policy), broker: offloadDefaults), request)
     try await authorize(offload: policy, request)
     return policy
   }
@@ -35,8 +36,19 @@ extension AdminServices {
     let stored: JSONValue? = try (request.flag("isGlobal") ? record.global : record.local).offloadPolicies
     let namespace: NamespacePolicies = try await policies.policies(for: topic.namespace)
     let policy: JSONValue = try restoringSecrets(of: stored, over: OffloadFields(namespace), request)
+    let new = OffloadPolicy(topic: OffloadFields(policy), namespace: OffloadFields(namespace), broker: offloadDefaults)
+    try await authorizeMove(of: topic, to: new, request)
     try await authorize(offload: policy, over: OffloadFields(namespace), request)
     return policy
+  }
+
+  /// A tenant admin could otherwise move the only copy of protected messages to a bucket of its own, and delete it there.
+  private func authorizeMove(of topic: TopicName? = nil, to new: OffloadPolicy, _ request: AdminRequest) async throws {
+    let namespace: NamespaceName = try request.namespace
+    guard try await policies.isProtected(namespace) else { return }
+    let present: OffloadPolicy = try await offloadPolicy(in: namespace, topic: topic)
+    if let place = try? new.target().place, place == (try? present.target().place) { return }
+    try requireSuperuser(request, to: "change where the protected namespace \(namespace) is offloaded to")
   }
 
   /// The request's policy, with the stored secret in place of each `***`.

@@ -9,7 +9,8 @@ import Ownership
 /// The gate is a note after the region's recorded name, which those releases check at the start and quote in their error.
 package enum ProtectionGate {
   package static let nameKey: String = "/region/name"
-  private static let note: String = " (namespace protection needs a later release)"
+  /// Their error suggests a rename, which would remove the note. It quotes 100 characters, including the name.
+  private static let note: String = " (do NOT rename: first run 'namespaces unprotect' with the later release)"
 
   package static func regionName(in record: MetadataRecord) -> String {
     let text: String = String(decoding: record.value, as: UTF8.self)

@@ -22,7 +22,7 @@ enum ProtectionVerbs {
         """)
     @OptionGroup var target: NamespaceTarget
     @Option(help: "How long messages stay after they could have been trimmed, such as 24h or 7d.")
-    var keep: RelativeTime
+    var keep: KeepTime
 
     func run(_ session: AdminSession) async throws {
       try await session.send(.post("\(target.path)/protection", .object(["keepSeconds": .integer(keep.seconds)])))

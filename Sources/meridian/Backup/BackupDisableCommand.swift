@@ -18,8 +18,13 @@ struct BackupDisableCommand: AsyncParsableCommand {
   func run() async throws {
     let region = try BackupRegion(admin, namespace: namespace)
     defer { region.close() }
+    // A backup whose status cannot be read is disabled all the same.
+    let wasEnabled: Bool? = try? await BackupRegion.statuses(admin).contains { $0.namespace == namespace }
     try await region.disable()
     if admin.json { return try JSONOutput.print(["enabled": false]) }
+    guard wasEnabled != false else {
+      return Output.line("This region was not backing up \(namespace). To select another region, use --context.")
+    }
     Output.line("This region does not back up \(namespace) any more. Nothing was deleted from the store.")
   }
 }

@@ -3,7 +3,6 @@ import AdminClient
 import Catalog
 import ClientCommands
 import Commands
-import Inputs
 import MeshHealth
 import Statistics
 
@@ -52,18 +51,6 @@ struct BackupEnableCommand: AsyncParsableCommand {
   var credentialsFile: PathArgument?
   @OptionGroup var admin: AdminOptions
 
-  /// It needs a unit, because `--keep 30` would expire a backup after half a minute.
-  struct KeepTime: InputArgument {
-    let ms: Int64
-
-    init(reading argument: String) throws(InputError) {
-      if let number = UInt(argument) {
-        throw InputError("\(number) is missing a unit", write: "\(number)d or \(number)h")
-      }
-      ms = Int64(try DurationText.read(argument, bareNumber: .refused) / .milliseconds(1))
-    }
-  }
-
   private var policy: BackupPolicy {
     BackupPolicy(
       to: BackupLocation(
@@ -97,6 +84,9 @@ struct BackupEnableCommand: AsyncParsableCommand {
         "Estimated size before compression: \(Humanize.bytes(estimate)), for three bases of "
           + "\(Humanize.bytes(Double(usage.storedBytes))) and two periods at \(Humanize.bytes(usage.bytesPerSecond))/s."
       )
+      if usage.bytesPerSecond == 0 {
+        Output.line("No messages arrive now. Each 1M/s of them would add \(Humanize.bytes(2 * seconds * 1_048_576)).")
+      }
     } else {
       Output.note("warning: the size could not be estimated, because a broker did not answer\n")
     }

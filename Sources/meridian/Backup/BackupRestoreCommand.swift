@@ -34,7 +34,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
   var at: TimeArgument?
   @Option(
     help: ArgumentHelp(
-      "Restore the messages from this time on, even those that had been trimmed. Compacted topics are restored whole.",
+      "Restore only the messages from this time on, including trimmed ones. Compacted topics are restored whole.",
       valueName: "time"))
   var since: TimeArgument?
   @Option(
@@ -65,7 +65,9 @@ struct BackupRestoreCommand: AsyncParsableCommand {
       request, from: try source.openBucket(), to: client, on: MultiThreadedEventLoopGroup.singleton.next())
     ProgressLine.begin("Reading the backup", json: admin.json)
     let plan: RestorePlan = try await operation.plan()
-    for line in RestoreReport.lines(of: plan, at: client.url) { admin.json ? Output.note(line + "\n") : print(line) }
+    for line in RestoreReport.lines(of: plan, sinceMs: since?.ms, at: client.url) {
+      admin.json ? Output.note(line + "\n") : print(line)
+    }
     fflush(nil)
     let result: RestoreResult? = dryRun ? nil : try await carryOut(plan, of: operation)
     let report = RestoreReport(plan, result)

@@ -97,7 +97,7 @@ struct BackupStatusCommand: AsyncParsableCommand {
       rows.append(("Hole", "\(time(hole.fromMs)) to \(hole.untilMs.map(time) ?? "the next base"): \(hole.reason)"))
     }
     rows.append(("Problem", status.problem))
-    rows.append(("Damage", status.damage.map { "\($0). Run `meridian backup verify`; a new base covers later times" }))
+    rows.append(("Damage", status.damage.map { "\($0). Run `meridian backup verify`" }))
     rows.append(("Expiry", status.expiryProblem.map { "\($0). Run `meridian backup expire`" }))
     return rows.compactMap { label, text in
       text.map { "\(label):" + String(repeating: " ", count: 11 - label.count) + $0 }

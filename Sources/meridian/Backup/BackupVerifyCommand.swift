@@ -48,6 +48,10 @@ struct BackupVerifyCommand: AsyncParsableCommand {
     }
     if json { try JSONOutput.print(verdict) }
     for problem in verdict.series.flatMap(\.problems) + verdict.problems { Output.note("Error: \(problem)\n") }
+    if verdict.series.contains(where: { $0.comparison != nil && !$0.problems.isEmpty }) {
+      Output.note(
+        "If a topic was just re-created or restored, run 'meridian backup status NAMESPACE --wait' and repeat.\n")
+    }
     guard verdict.isIntact else { throw ExitCode(1) }
     if !json { Output.line("The backup is intact.") }
   }

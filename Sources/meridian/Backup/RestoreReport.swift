@@ -34,10 +34,11 @@ struct RestoreReport: Encodable {
       + "\(Humanize.bytes(Double(bytes)))."
   }
 
-  static func lines(of plan: RestorePlan, at url: String) -> [String] {
+  static func lines(of plan: RestorePlan, sinceMs: Int64?, at url: String) -> [String] {
+    let since: String = sinceMs.map { ", without the messages before \(BackupWindow.time($0))" } ?? ""
     let head: [String] = [
       "From:  \(plan.series.namespace) in \(plan.series.region), series \(plan.series.id)",
-      "Time:  \(BackupWindow.time(plan.atMs))\(plan.isResumed ? " (resuming an unfinished restore)" : "")",
+      "Time:  \(BackupWindow.time(plan.atMs))\(since)\(plan.isResumed ? " (resuming an unfinished restore)" : "")",
       "Into:  \(plan.namespace) in \(plan.region) (\(url))", "", "Plan:",
     ]
     let steps: [String] = plan.steps.enumerated().map { "  \($0 + 1). \($1)" }
