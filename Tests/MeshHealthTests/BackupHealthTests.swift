@@ -43,6 +43,9 @@ import Testing
     var recent = backup(age: 1)
     func row() -> DoctorRow? { DoctorRow.all(in: HealthFacts(lag(recent))).first { $0.check == "backup" } }
     #expect(row()?.status == .ok && row()?.found == "the backup of a/b in us is 1.00s behind")
+    recent.problem = "the base cannot read a ledger"
+    #expect(row()?.status == .notice)
+    recent.problem = nil
     recent.holes = [.init(fromMs: Self.nowMs - 9000, untilMs: nil, reason: "disk full")]
     #expect(row()?.status == .fail)
     recent.holes[0].untilMs = Self.nowMs

@@ -47,7 +47,8 @@ package struct BackupReport: Codable, Sendable, Equatable {
   var severity: Finding.Severity {
     if damage != nil || isLate && unsavedSeconds >= 3600 { return .critical }
     if isLate || hasOpenHole { return .warning }
-    return ageSeconds == nil || lastHole != nil || expiryProblem != nil ? .notice : .ok
+    // A base can fail while the rounds keep the window recent.
+    return ageSeconds == nil || problem != nil || lastHole != nil || expiryProblem != nil ? .notice : .ok
   }
 
   /// For tenants. The errors can contain the addresses of stores and brokers.
