@@ -86,6 +86,7 @@ def test_a_residency_rule_stops_the_rounds(broker, vault, name):
     broker.admin("POST", f"namespaces/{name}/residencyDeny", ["us"])
     eventually(lambda: "--location" in status(admin, name)["problem"])
     assert "timed out" in run("backup", "status", name, "--wait", "--timeout=200ms", "--admin-url", admin, code=1)
+    eventually(lambda: "backup is not advancing" in (broker.directory / "log").read_text())
     assert "denies us" in vault.enable(admin, name, "--location", "us", code=1)
     vault.enable(admin, name, "--location", "standalone")
     assert "problem" not in covered(admin, name)

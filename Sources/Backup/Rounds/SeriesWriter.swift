@@ -22,6 +22,7 @@ final class SeriesWriter {
   /// What the last manifest of this writer has.
   private var written: (name: ManifestName, policies: NamespacePolicies, keepMs: Int64)?
   private var deletedAtMs: Int64?
+  private var obstructedRounds: Int = 0
 
   init(_ series: String, of namespace: NamespaceName, at site: BackupSite) {
     (self.series, self.namespace, self.site, survey) = (series, namespace, site, RoundSurvey(site))
@@ -76,12 +77,21 @@ final class SeriesWriter {
     }
     let progress: SeriesProgress = try await commit(round, next, after: record).progress
     horizon = nextHorizon
+    note(round.obstacle)
     if let next, let policies = manifest.policies { written = (next.name, policies, policy.keepMs) }
     if hasMetadata { journal.didRecord() }
     if refusal == nil { await survey.commit(namespace) }
     try await site.capture.forget(notes)
     if round.hasMore { return .atOnce }
     return progress.isOpen && progress.baseStartedAtMs == nil && round.coveredThroughMs != nil ? .regular : .soon
+  }
+
+  /// A few obstructed rounds are normal while topics move.
+  private func note(_ obstacle: String?) {
+    obstructedRounds = obstacle == nil ? 0 : obstructedRounds + 1
+    guard let obstacle, obstructedRounds == 4 else { return }
+    site.broker.logger.warning(
+      "backup is not advancing", metadata: ["namespace": "\(namespace)", "reason": "\(obstacle)"])
   }
 
   private func gather(_ record: SeriesRecord, into store: SeriesStore, startedAtMs: Int64)
