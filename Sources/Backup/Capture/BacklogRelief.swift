@@ -28,9 +28,9 @@ struct BacklogRelief: Sendable {
     return room.min().map { max(smallestRelief, Int64(min(max(0, $0), 1e18))) }
   }
 
-  /// A broker that does not answer counts as having no backlog.
   func othersBacklog() async -> Int64 {
     let answers: [Int64?] = await (broker.ownership?.others ?? []).concurrentMap { other in
+      // A broker that does not answer counts as having no backlog.
       try? await withTimeout(.seconds(2), on: topics.group.next()) {
         try await broker.peers.ask(other, .backupBacklog(namespace: namespace)) as Int64
       }

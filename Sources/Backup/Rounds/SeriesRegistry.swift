@@ -78,8 +78,8 @@ struct SeriesRegistry: Sendable {
 
   private static func key(_ namespace: NamespaceName) -> String { "\(root)\(namespace)" }
 
-  /// A damaged record counts as absent. The leader then finds manifests that it does not know, and starts a new series.
   private static func decode(_ stored: MetadataRecord) -> SeriesRecord? {
+    // A damaged record counts as absent. The leader then finds unknown manifests, and starts a new series.
     try? PolicyJSON.decode(SeriesRecord.self, from: stored.value, what: "backup record")
   }
 }
