@@ -46,7 +46,11 @@ final class RescueRegion: @unchecked Sendable {
       stage.tally.note(backup: .resumption)
       failure = try run(request, from: bucket, isDisturbed: false)
     }
-    if Self.findsNothing(failure) { return Restored(logs: []) }
+    if Self.findsNothing(failure) {
+      // The next restore must not meet a broker that was killed for this one.
+      if isDisturbed { try stage.wait(.seconds(3)) }
+      return Restored(logs: [])
+    }
     if let failure { throw Violation("fails: \(failure)") }
     return try read(namespace)
   }
