@@ -40,9 +40,10 @@ package struct EpochTrail: Codable, Hashable, Sendable {
     guard Start(new) != Start(old) else { return trail }
     let isBroken: Bool =
       new.takeover?.regions.contains(local) == true || new.skipsEpoch(after: Int64(old.epoch), in: local)
-    let isNext: Bool = new.previous == old.region && (new.epoch == old.epoch + 1 || new.idEpoch == 0)
+    let skipped: Int? = new.sharedIDs?.skippedEpochs
+    let isNext: Bool = new.previous == old.region && (new.epoch == old.epoch + 1 + (skipped ?? 0) || new.idEpoch == 0)
     // An active region that begins an epoch by itself may have lost its data.
-    let isRestart: Bool = new.region != local && new.region == new.previous && new.idEpoch > 0
+    let isRestart: Bool = new.region != local && new.region == new.previous && new.idEpoch > 0 && skipped == nil
     let isDrained: Bool = new.takeover == nil && new.region != nil && new.epoch > old.epoch && !isRestart
     return EpochTrail(
       latest: Start(new), unbrokenSince: isBroken ? Start(new) : trail?.leading(to: old)?.unbrokenSince ?? Start(old),
@@ -77,6 +78,6 @@ extension NamespaceHome {
     guard idEpoch > 0 else { return false }
     // A region that stays active after losing the target of a failover skips one epoch on purpose.
     let step: Int64 = region == local && previous ?? local == local ? 2 : 1
-    return known < Int64(epoch) - step
+    return known < Int64(epoch - (sharedIDs?.skippedEpochs ?? 0)) - step
   }
 }

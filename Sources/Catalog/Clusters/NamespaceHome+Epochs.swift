@@ -18,7 +18,7 @@ extension NamespaceHome {
 
   /// The first record of the next cycle. Message IDs fall.
   package func resettingEpochs(nowMs: Int64) -> NamespaceHome {
-    var next: NamespaceHome = continued(in: epoch - idEpoch + Self.epochsPerCycle)
+    var next: NamespaceHome = continued(in: epoch - idEpoch + Self.epochsPerCycle, because: "the epochs were reset")
     next.sinceMs = nowMs
     return next
   }
@@ -29,12 +29,15 @@ extension NamespaceHome {
   /// and its new ledger IDs may be lower. The next epoch keeps message IDs rising. It keeps the old start time, so that a
   /// concurrent failover to another region wins.
   package func copied(into local: String, over present: NamespaceHome) -> NamespaceHome {
-    region == local && present.epoch < epoch && epochsLeft > 0 ? continued(in: epoch + 1) : self
+    guard region == local, present.epoch < epoch, epochsLeft > 0 else { return self }
+    let next: Int = min((sharedIDs?.claimedEpoch ?? epoch) + 1, epoch + epochsLeft)
+    return continued(in: next, because: "the active region \(local) lost its metadata")
   }
 
-  private func continued(in epoch: Int) -> NamespaceHome {
+  private func continued(in epoch: Int, because cause: String) -> NamespaceHome {
     var next: NamespaceHome = self
     (next.epoch, next.revision, next.previous) = (epoch, 0, region)
+    next.sharedIDs = sharedIDs(after: cause)
     if heldRegions.isEmpty { next.takeover = nil }
     return next
   }

@@ -69,6 +69,8 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
   /// Set if a standby made itself active when it stopped replicating with the active region. It does not release the
   /// regions that stayed together.
   package var isSeparation: Bool?
+  /// The stored form of ``sharedIDs``.
+  var sharedMessageIds: SharedMessageIDs.Stored?
 
   /// The record of a namespace that has never failed over.
   package init() {}
@@ -85,7 +87,9 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
   /// What the region `local` does with a client.
   package func access(for client: ClientAccess.Client, in local: String) -> ClientAccess {
     if let transition {
-      let continues = transition.to == local || client == .consumer && transition.step == .draining
+      // A change of message IDs needs logs and acknowledgements that stand still, in the target too.
+      let isSpared: Bool = transition.to == local && sharedIDs?.change == nil
+      let continues = isSpared || client == .consumer && transition.step == .draining
       return isActive(local) && continues ? .serve : .wait(reason: "it is failing over to region \(transition.to)")
     }
     guard let region, region != local, let address else { return .serve }
@@ -97,8 +101,9 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     // If only the target of a failover is gone, the remaining regions decide.
     guard let leading = region ?? transition?.to, leading != local, others.contains(leading) else { return nil }
     var next: NamespaceHome = NamespaceHome()
-    next.epoch = min(epoch + (transition == nil ? 1 : 2), epoch - idEpoch + Self.lastEpoch)
+    next.epoch = min((transition == nil ? epoch : claimedEpoch) + 1, epoch - idEpoch + Self.lastEpoch)
     (next.sinceMs, next.isSeparation) = (nowMs, true)
+    next.sharedIDs = sharedIDs(after: "region \(local) was separated from the active region")
     return next
   }
 
@@ -112,6 +117,7 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     var next: NamespaceHome = NamespaceHome()
     (next.epoch, next.sinceMs) = (other.epoch + 1, nowMs)
     (next.region, next.previous, next.address) = (local, local, address)
+    next.sharedIDs = sharedIDs(after: "a separated region has rejoined")
     return next
   }
 
@@ -129,6 +135,7 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
       try require(NamespaceName.isValidPart(name), "\(name.shown) is not a region name")
     }
     try require(takeover?.losslessIn?.utf8.count ?? 0 <= 20, "the incarnation is too long")
+    if let rule = sharedIDs?.fault(in: self) { try require(false, rule) }
     guard let region else {
       return try require(takeover == nil && address == nil, "a takeover or an address requires an active region")
     }
@@ -156,7 +163,8 @@ extension NamespaceHome: Comparable {
   private var details: [String] {
     let step = transition?.handoverTerm.map { "3.\($0)" } ?? (transition?.step == .movingSubscriptions ? "2" : "1")
     let fixed: [String] = [step, previous ?? "", takeover?.lateMessages.rawValue ?? ""]
-    return fixed + (address?.urls ?? []) + (takeover?.regions ?? [])
+    let ids: [String] = sharedIDs.map { [""] + $0.details } ?? []
+    return fixed + (address?.urls ?? []) + (takeover?.regions ?? []) + ids
   }
 }
 

@@ -27,7 +27,10 @@ public struct NamespacePolicies: Codable, Hashable, Sendable {
   }
 
   /// Whether a release that would ignore one of these policies must not serve the namespace.
-  var excludesEarlierReleases: Bool { self.protection != nil || self.restore != nil || self.backup != nil }
+  var excludesEarlierReleases: Bool {
+    self.protection != nil || self.restore != nil || self.backup != nil
+      || (self.home?.series ?? self.home?.nextSeries) != nil
+  }
 
   /// Refuses new values that make no sense. What an earlier version let in does not block other changes.
   package func check(insteadOf before: NamespacePolicies = NamespacePolicies()) throws(PolicyError) {

@@ -22,9 +22,9 @@ extension PolicyStore {
     var isChanged = false
     let stored = try await updateNamespace(namespace) { policies in
       let present = policies.home ?? NamespaceHome()
-      isChanged = present < next && present <= base ?? present
+      isChanged = present < next && !present.supersedes(base ?? present)
       guard isChanged else { return }
-      policies.home = isCopy ? next.copied(into: localCluster, over: present) : next
+      policies.home = (isCopy ? next.copied(into: localCluster, over: present) : next).keepingSeries(of: present)
       if let home = policies.home, home.region == localCluster {
         // A region that copies its own activation has lost its data.
         let known: EpochTrail.Entry? = isCopy ? .forced : entry?.checked(for: home, policies.replicationQuorum)

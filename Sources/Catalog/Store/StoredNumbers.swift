@@ -16,6 +16,7 @@ extension NamespacePolicies: StoredNumbers {
     guard let home: NamespaceHome = self.home else { return true }
     let numbers: [Int64] = [Int64(home.epoch), Int64(home.revision)]
     return numbers.allSatisfy { (0..<(1 << 32)).contains($0) } && min(home.sinceMs, home.transition?.sinceMs ?? 0) >= 0
+      && home.sharedIDs?.fault(in: home) == nil
   }
 }
 
