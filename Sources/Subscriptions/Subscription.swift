@@ -162,6 +162,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     let consumer = SubscriptionConsumer(
       options: options, sink: sink, key: key, host: self, eventLoop: eventLoop, nowMs: wallClockMs())
     consumer.counters.joinedAt = readAhead.frontier
+    // Another region may have delivered the stored messages under the same IDs.
+    if options.isInSeries { repeatedBefore = max(repeatedBefore, log.position(after: log.lastConfirmed)) }
     roster.add(consumer)
     cursor.isActive = true
     return consumer

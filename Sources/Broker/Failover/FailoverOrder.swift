@@ -29,6 +29,7 @@ struct FailoverPart: Codable, Sendable {
   var topics: [FailoverFacts.Topic] = []
   var clients: [FailoverFacts.Client] = []
   var libraries: [ConnectedLibrary]?
+  var lastIDClients: [ConnectedLibrary]?
   var cuts: [FailoverCut] = []
   var divergence: [TopicDivergence] = []
   /// The topics whose cuts or divergence are complete. Absent if the broker runs an earlier release.
@@ -49,6 +50,7 @@ struct FailoverPart: Codable, Sendable {
     topics += other.topics
     clients += other.clients
     if let more = other.libraries { libraries = (libraries ?? []) + more }
+    if let more = other.lastIDClients { lastIDClients = (lastIDClients ?? []) + more }
     cuts += other.cuts
     divergence += other.divergence
     if let more = other.finished, finished?.append(contentsOf: more) == nil { finished = more }
@@ -100,6 +102,7 @@ extension FailoverOrder {
     all.transactions?.limit()
     if case .facts = self {
       all.libraries = ConnectedLibrary.examples(of: await broker.sessions.collect { $0.libraries(in: namespace) })
+      all.lastIDClients = broker.sessions.lastIDRequests.clients(in: namespace)
       all.clients += await broker.sessions.collect {
         $0.failoverClients.filter { $0.namespace == namespace }.map(\.client)
       }
@@ -143,12 +146,13 @@ extension ClientSession {
 
   /// Empty if the connection does not use the namespace.
   fileprivate func libraries(in namespace: NamespaceName) -> [ConnectedLibrary] {
-    guard let client, let topic = topicUses.map(\.topic).filter({ $0.namespace == namespace }).min() else { return [] }
-    return [
-      ConnectedLibrary(
-        version: client.version, role: identity.principal.role?.text, topic: topic.partitionedTopic.description,
-        isProxied: client.isProxied)
-    ]
+    topicUses.map(\.topic).filter { $0.namespace == namespace }.min().map { [connectedLibrary(using: $0)] } ?? []
+  }
+
+  func connectedLibrary(using topic: TopicName) -> ConnectedLibrary {
+    ConnectedLibrary(
+      version: client?.version ?? "", role: identity.principal.role?.text, topic: topic.partitionedTopic.description,
+      isProxied: client?.isProxied == true)
   }
 
   var failoverClients: [(namespace: NamespaceName, client: FailoverFacts.Client)] {

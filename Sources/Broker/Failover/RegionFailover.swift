@@ -119,6 +119,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
       clients: Set(part.clients).sorted { ($0.role, $0.topic, $0.action) < ($1.role, $1.topic, $1.action) },
       problems: part.pending)
     facts.libraries = ConnectedLibrary.examples(of: part.libraries ?? [])
+    facts.lastIDClients = ConnectedLibrary.examples(of: part.lastIDClients ?? [])
     facts.uncheckedTopics = part.uncheckedTopics
     if target == local { facts.storageProblem = await testStorage() }
     return facts

@@ -2,6 +2,7 @@ import Access
 import Catalog
 import LinkWire
 import Subscriptions
+import Telemetry
 import TopicLog
 import Topics
 
@@ -31,6 +32,17 @@ final class MessageIDResolver: Sendable {
 
   /// Returns nil if no region is known to have issued the id.
   func resolve(_ id: Position, in topic: Topic, ids: ClientMessageIDs? = nil) async throws -> ResolvedID? {
+    try await resolve(id, in: topic, shownAs: numbering(of: topic), ids: ids)
+  }
+
+  private func numbering(of topic: Topic) async throws -> MessageNumbering {
+    try await topic.messageNumbering(under: resolver.home(of: topic.name.namespace))
+  }
+
+  private func resolve(_ id: Position, in topic: Topic, shownAs numbering: MessageNumbering, ids: ClientMessageIDs?)
+    async throws -> ResolvedID?
+  {
+    if let start = numbering.start(at: id) { return ResolvedID(position: start.position, isExact: start.isExact) }
     let stored = ClientMessageIDs.stored(id)
     guard await mayHaveForeignIDs(topic) || ids?.epoch ?? 0 > 0, ClientMessageIDs.isMessage(id) else {
       return ResolvedID(position: id, isExact: true)
@@ -57,6 +69,7 @@ final class MessageIDResolver: Sendable {
   /// For a call that needs exactly this message.
   func requireLocal(_ id: Position, in topic: Topic) async throws -> Position {
     guard await mayHaveForeignIDs(topic), ClientMessageIDs.isMessage(id) else { return id }
+    if let start = try await numbering(of: topic).start(at: id), start.isExact { return start.position }
     if await topic.perform({ $0.isForeign(id) }) { throw foreignID(id, topic) }
     return ClientMessageIDs.stored(id)
   }
@@ -102,23 +115,36 @@ final class MessageIDResolver: Sendable {
 
   /// Replaces a reader's start id with a local position. A reader with an unknown id starts at the oldest message.
   func prepareIDs(for spec: inout SubscribeSpec, on loaded: LoadedTopic) async throws -> ConsumerIDs {
-    let current = resolver.messageIDs(in: loaded.name.namespace)
-    guard !spec.isDurable, let id = spec.start?.position, ClientMessageIDs.isMessage(id),
-      case .persistent(let topic) = loaded
-    else {
-      let mayDiscard: Bool = spec.isDurable && (spec.type == .exclusive || spec.type == .failover)
-      if mayDiscard { spec.options.idEpoch = resolver.homeEpoch(of: loaded.name.namespace) }
-      return ConsumerIDs(ids: current, mayDiscard: mayDiscard, namespaceEpoch: current.epoch)
-    }
+    let home: NamespaceHome = resolver.home(of: loaded.name.namespace)
+    let current = ClientMessageIDs(epoch: Int64(home.idEpoch))
+    var ids = ConsumerIDs(numbering: MessageNumbering(current), namespaceEpoch: current.epoch)
+    ids.mayDiscard = spec.isDurable && (spec.type == .exclusive || spec.type == .failover)
+    if ids.mayDiscard { spec.options.idEpoch = home.epoch }
+    guard case .persistent(let topic) = loaded else { return ids }
+    ids.numbering = try await topic.messageNumbering(under: home)
+    spec.options.isInSeries = ids.numbering.isShared
+    guard !spec.isDurable, let id = spec.start?.position, ClientMessageIDs.isMessage(id) else { return ids }
+
     spec.options.resumes = true
-    let start = try await resolve(id, in: topic, ids: current) ?? ResolvedID(position: .earliest, isExact: false)
-    if start.position == id, current.epoch == 0 { return ConsumerIDs() }
-    guard let ids = current.continuing(after: id, at: start.position) else {
+    let start: ResolvedID =
+      try await resolve(id, in: topic, shownAs: ids.numbering, ids: current)
+      ?? ResolvedID(position: .earliest, isExact: false)
+    if start.position == id, current.epoch == 0 { return ids }
+    spec.start?.position = start.position
+    if start.isExact { ids.alias = (start.position, id) }
+    if ids.numbering.isShared {
+      let isRaised: Bool = await topic.idsFall(below: id, from: start.position, in: ids.numbering, for: spec.options)
+      context.logger.debug(
+        "resolved a start ID",
+        metadata: ["topic": "\(topic.name)", "id": "\(id)", "position": "\(start.position)", "raised": "\(isRaised)"])
+      guard isRaised else { return ids }
+    }
+    guard let raised = current.continuing(after: id, at: start.position) else {
       throw BrokerError(
         .notAllowed, "Message ids cannot continue after \(id): create a new reader that starts at a time")
     }
-    spec.start?.position = start.position
-    return ConsumerIDs(ids: ids, alias: start.isExact ? (start.position, id) : nil)
+    ids.numbering = MessageNumbering(raised)
+    return ids
   }
 }
 

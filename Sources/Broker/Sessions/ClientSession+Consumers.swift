@@ -45,8 +45,8 @@ extension ClientSession {
         var ids = try await self.broker.idResolver.prepareIDs(for: &local, on: topic)
         let consumer = try await topic.subscribe(local, sink: sink)
         // Its subscription may have raised the epoch.
-        if let epoch = consumer.options.idEpoch {
-          ids.ids = ClientMessageIDs(epoch: Int64(epoch % NamespaceHome.epochsPerCycle))
+        if let epoch = consumer.options.idEpoch, epoch != local.options.idEpoch {
+          ids.numbering = MessageNumbering(ClientMessageIDs(epoch: Int64(epoch % NamespaceHome.epochsPerCycle)))
         }
         return (topic, consumer, ids)
       }
@@ -245,18 +245,27 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandSeek) {
     let requestID = command.requestID
-    guard case .open(let loaded, let name, _, let sink, _) = consumers[command.consumerID] else {
+    guard case .open(let loaded, let name, let consumer, let sink, _) = consumers[command.consumerID] else {
       return send(.error(requestID, .metadataError, "Consumer not found"))
     }
     guard case .persistent(let topic) = loaded else {
       return send(.error(requestID, .notAllowedError, "Seek not supported on non-persistent topic"))
     }
     flushOutboxes()
-    run(needing: Permission(.consume, loaded.name, subscription: name)) { [ids = sink.ids.ids] in
+    run(needing: Permission(.consume, loaded.name, subscription: name)) { [numbering = sink.ids.numbering, library] in
       let subscription = try await topic.existingSubscription(name)
       if command.hasMessageID {
         let id = MessageIDData(command.messageID)
-        let target = try await self.broker.idResolver.requireResolved(id.position, in: topic, ids: ids)
+        let target = try await self.broker.idResolver.requireResolved(id.position, in: topic, ids: numbering.local)
+        // A reader brings the ID when it reconnects, and gets higher ones then.
+        if subscription.isDurable, library.dropsMessagesBelowSeek, numbering.isShared,
+          await topic.idsFall(below: id.position, from: target.position, in: numbering, for: consumer.options)
+        {
+          throw BrokerError(
+            .notAllowed,
+            "Cannot seek to \(id.position): later messages have lower IDs, and this client would drop them. "
+              + "Seek to a time, or use a reader.")
+        }
         try await subscription.seek(to: target.position, ackSet: target.isExact ? id.bits : nil)
       } else {
         try await subscription.seek(toTimeMs: Int64(clamping: command.messagePublishTime))
@@ -280,9 +289,12 @@ extension ClientSession {
       return send(.error(requestID, .notAllowedError, "GetLastMessageId not supported on non-persistent topic"))
     }
     flushOutboxes()
+    broker.sessions.lastIDRequests.note(connectedLibrary(using: topic.name), in: topic.name.namespace)
+    let isShared: Bool = sink.ids.numbering.isShared
     run(needing: Permission(.consume, loaded.name, subscription: name)) {
+      let end: Position? = isShared ? await topic.quorumEnd() : nil
       let isCompacted: Bool = consumer.options.wantsCompacted
-      let last = try await isCompacted ? topic.lastCompactedMessageID() : topic.lastMessageID()
+      let last = try await isCompacted ? topic.lastCompactedMessageID(through: end) : topic.lastMessageID(through: end)
       let markDelete = try await topic.onLoop { topic in
         topic.subscriptions[name].map { isCompacted ? $0.compactedMarkDelete : $0.markDelete }
       }

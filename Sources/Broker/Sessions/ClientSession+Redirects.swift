@@ -168,14 +168,21 @@ extension ClientSession {
   /// A consumer that changed to this region by itself before the failover may be discarding every message. It gets them again,
   /// with higher ids, when it reconnects. After a release it keeps its ids, so that those of its own region are higher.
   func hasOutdatedIDs(_ sink: SessionConsumerSink, in namespace: NamespaceName) -> Bool {
-    sink.ids.mayDiscard && sink.ids.namespaceEpoch < broker.resolver.messageIDs(in: namespace).epoch
-      && broker.resolver.home(of: namespace).region == broker.initialConfiguration.clusterName
+    let home: NamespaceHome = broker.resolver.home(of: namespace)
+    return home.region == broker.initialConfiguration.clusterName && sink.ids.isOutdated(under: home)
   }
 
   /// Applies the failover state of a namespace to the open producers and consumers.
   func failoverChanged(in changed: NamespaceName) {
+    let home: NamespaceHome = broker.resolver.home(of: changed)
+    if home.series != nil, home.region == broker.initialConfiguration.clusterName,
+      topicUses.contains(where: { $0.topic.namespace == changed })
+    {
+      // A producer can stay connected while its region starts a series.
+      failoverViews[changed, default: FailoverView()].ids = ClientMessageIDs(epoch: Int64(home.idEpoch))
+    }
     var released: BrokerAddress?
-    if broker.resolver.home(of: changed).region == nil {
+    if home.region == nil {
       released = failoverViews[changed]?.activeAddress
       failoverViews[changed]?.activeAddress = nil
     } else if let view = failoverViews[changed], !view.standbys.isSubset(of: broker.resolver.destinations(of: changed))

@@ -11,6 +11,7 @@ package final class ClientSessions: Sendable {
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
   /// Whether a client has come through a proxy since the start.
   let hasSeenProxy: ManagedAtomic<Bool> = ManagedAtomic(false)
+  package let lastIDRequests: LastIDRequests = LastIDRequests()
   private let sessionNumber: ManagedAtomic<UInt64> = ManagedAtomic(1)
   private let producerNumber: ManagedAtomic<UInt64> = ManagedAtomic(0)
 

@@ -6,12 +6,14 @@ import TopicLog
 /// Finds the last message that a `readCompacted` consumer receives. A reader would wait for a later one forever.
 package enum LastMessageSearch {
   /// Nil if there is none.
-  package static func run(in compaction: TopicCompaction) async throws -> CompactedView.LastMessage? {
+  package static func run(in compaction: TopicCompaction, through limit: Position? = nil) async throws -> CompactedView
+    .LastMessage?
+  {
     let log: TopicLog = compaction.log
     return try await withTaskExecutorPreference(log.eventLoop) {
-      var (end, count): (Position?, Int) = (log.lastVisible, 1)
+      var (end, count): (Position?, Int) = (min(log.lastVisible, limit ?? .latest), 1)
       if log.hidesEntries, log.lastVisible > compaction.view.horizon {
-        end = try await VisibleMessages(of: log).lastPosition()
+        end = try await VisibleMessages(of: log).lastPosition(through: limit)
       }
       // The view is asked first, because the log's last entry may be in tiered storage.
       while let last: Position = end, last > compaction.view.horizon, log.contains(last) {
@@ -38,7 +40,7 @@ package enum LastMessageSearch {
           continuation.resume(with: $0.mapError { $0 as any Error })
         }
       }
-      found = entries.reversed().lazy.compactMap(lastMessage).first ?? found
+      found = entries.reversed().lazy.filter { $0.position <= range.upperBound }.compactMap(lastMessage).first ?? found
       next = entries.last?.position.successor
     }
     // A compaction may have finished meanwhile.

@@ -115,6 +115,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
   package var clients: [Client]
   /// Examples of the connected clients; nil if there are none, or from an earlier release.
   package var libraries: [ConnectedLibrary]?
+  /// Examples of the clients that have asked for a last message ID within a day.
+  package var lastIDClients: [ConnectedLibrary]?
   /// Why the lists are incomplete; empty if they are complete.
   package var problems: [String]
   /// As ``FailoverState/uncheckedTopics``.

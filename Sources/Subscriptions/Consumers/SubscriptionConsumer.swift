@@ -28,6 +28,8 @@ package struct ConsumerOptions: Sendable {
   package var keyFilter: KeyHashFilter?
   /// The epoch of its message IDs, if it is durable and can acknowledge cumulatively. See ``MessageIDLevel``.
   package var idEpoch: Int?
+  /// Whether its namespace was in a series of shared message IDs when it subscribed.
+  package var isInSeries: Bool = false
 
   package init(
     consumerID: UInt64, name: String, priorityLevel: Int = 0, keyShared: KeySharedPolicy = KeySharedPolicy(),

@@ -14,8 +14,10 @@ package struct MessageIDFloor {
   }
 
   /// The epoch that a consumer needs in this region.
-  package func epoch(atLeast current: Int) -> Int {
-    let next: Position? = index.log.firstPosition(atOrAfter: cursor.markDelete.advanced(by: 1))
+  /// - Parameter isInSeries: a series ends before its IDs could fall, so only the acknowledgements of a region that was active
+  ///   at the same time can matter. Older local ledgers must not raise the epoch, or the next failover would lower it again.
+  package func epoch(atLeast current: Int, isInSeries: Bool) -> Int {
+    let next: Position? = isInSeries ? nil : index.log.firstPosition(atOrAfter: cursor.markDelete.advanced(by: 1))
     let first: Int64 = LedgerNumbers.range(incarnation: index.local.incarnation).lowerBound
     return level.epoch(for: next?.ledgerID ?? max(first, index.log.lastConfirmed.ledgerID), atLeast: current)
   }
@@ -37,6 +39,14 @@ package struct MessageIDFloor {
   /// Whether a consumer may have arrived before the report that shows its need. One that acknowledges is not discarding.
   func isAbove(_ consumer: SubscriptionConsumer) -> Bool {
     guard let current = consumer.options.idEpoch, !consumer.hasAcknowledged else { return false }
-    return epoch(atLeast: current) > current
+    return epoch(atLeast: current, isInSeries: consumer.options.isInSeries) > current
+  }
+}
+
+extension Subscription {
+  /// The highest epoch in the IDs that its consumers have acknowledged cumulatively, or are being shown. On the loop.
+  package var highestIDEpoch: Int {
+    let floor = MessageIDLevel(rawValue: cursor.properties[.idFloor] ?? 0)
+    return consumers.compactMap(\.options.idEpoch).reduce(floor.epoch, max)
   }
 }

@@ -19,6 +19,8 @@ package struct MessageIDLevel: Comparable, Hashable, Sendable {
     self.init(rawValue: Int64(epoch) << Self.rangeBits | range)
   }
 
+  package var epoch: Int { Int(rawValue >> Self.rangeBits) }
+
   var nextEpoch: MessageIDLevel {
     let isLast: Bool = Int(rawValue >> Self.rangeBits) % NamespaceHome.epochsPerCycle >= NamespaceHome.lastEpoch
     return isLast ? self : MessageIDLevel(rawValue: rawValue + 1 << Self.rangeBits)

@@ -47,9 +47,9 @@ package struct VisibleMessages: Sendable {
 
   /// The position of the last message; nil if the log has none. Readers ask often and any number of records can follow it,
   /// so each entry is searched once while the log is open.
-  package func lastPosition() async throws -> Position? {
+  package func lastPosition(through limit: Position? = nil) async throws -> Position? {
     try await log.eventLoop.run {
-      let end: Position = log.lastVisible
+      let end: Position = min(log.lastVisible, limit ?? .latest)
       let known: Last? = log.lastMessage.flatMap { $0.searchedThrough <= end ? $0 : nil }
       let found: Found = try await search(1, backFrom: end, to: known?.searchedThrough ?? .earliest)
       let last: Last = Last(position: found.position ?? known?.position, searchedThrough: end)

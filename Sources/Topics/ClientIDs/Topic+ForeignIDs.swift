@@ -25,6 +25,20 @@ extension Topic {
     }
   }
 
+  /// Whether a consumer that continues at the stored position `start` would be shown an ID below `id`.
+  package func idsFall(
+    below id: Position, from start: Position, in numbering: MessageNumbering, for options: ConsumerOptions
+  ) async -> Bool {
+    guard ClientMessageIDs.isMessage(id), numbering.start(at: id) == nil else { return false }
+    let first: Position? = await perform { topic in
+      if options.wantsCompacted, let end = topic.history.viewThrough, start <= end { return start }
+      return topic.log.firstPosition(atOrAfter: start)
+    }
+    // Entries that are still to come get local IDs.
+    guard let first else { return numbering.local.continuing(after: id, at: start) != numbering.local }
+    return numbering.shown(first) < id
+  }
+
   /// Describes a stored position for another region. The result is empty if the log does not have that ledger.
   package func readPosition(at position: Position) async throws -> ReadPosition {
     if let place = try await inTask({ try await $0.readPosition(inViewAt: position) }) { return place }

@@ -122,10 +122,12 @@ struct TopicCompactor: Sendable {
   }
 
   /// The last message that a `readCompacted` consumer receives; entry -1 if there is none.
-  func lastMessageID() async throws -> MessageIDData {
+  func lastMessageID(through limit: Position?) async throws -> MessageIDData {
     let compaction: TopicCompaction = await topic.perform { $0.compactor.use() }
     var id: MessageIDData = MessageIDData(ledgerID: -1, entryID: -1, partition: Int32(topic.name.partition ?? -1))
-    guard let last: CompactedView.LastMessage = try await LastMessageSearch.run(in: compaction) else { return id }
+    guard let last: CompactedView.LastMessage = try await LastMessageSearch.run(in: compaction, through: limit) else {
+      return id
+    }
     (id.ledgerID, id.entryID) = (last.position.ledgerID, last.position.entryID)
     if last.batchSize > 0 { (id.batchIndex, id.batchSize) = (last.batchIndex, last.batchSize) }
     return id

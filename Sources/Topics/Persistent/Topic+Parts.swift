@@ -52,7 +52,9 @@ extension Topic {
   package var isCompacted: Bool { compactor.isRequiredOfCopies }
   package func compact() async throws { try await compactor.compact() }
   package func compactionStatus() async -> CompactionStatus { await compactor.status() }
-  package func lastCompactedMessageID() async throws -> MessageIDData { try await compactor.lastMessageID() }
+  package func lastCompactedMessageID(through limit: Position? = nil) async throws -> MessageIDData {
+    try await compactor.lastMessageID(through: limit)
+  }
   /// The subscriptions that the admin API lists besides ``subscriptions``. On the loop.
   package var internalSubscriptionNames: [String] { compactor.hasCursor ? [CompactionCursor.name] : [] }
 

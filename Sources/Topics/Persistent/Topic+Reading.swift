@@ -17,14 +17,14 @@ extension Topic {
 
   /// The id of the last message that there is to read: with the place in its batch if it is one, entry -1 if there is
   /// none, also when there was one and it is trimmed: a reader would wait for it.
-  package func lastMessageID() async throws -> MessageIDData {
+  package func lastMessageID(through limit: Position? = nil) async throws -> MessageIDData {
     let partition = Int32(name.partition ?? -1)
     let none = MessageIDData(ledgerID: -1, entryID: -1, partition: partition)
     var (last, hidesEntries): (Position?, Bool) = try await onLoop { topic in
-      let last = topic.log.lastVisible
+      let last = min(topic.log.lastVisible, limit ?? .latest)
       return (topic.log.contains(last) ? last : nil, topic.log.hidesEntries)
     }
-    if hidesEntries { last = try await VisibleMessages(of: log).lastPosition() }
+    if hidesEntries { last = try await VisibleMessages(of: log).lastPosition(through: limit) }
     // Trimmed meanwhile, the answer is empty or begins with a later one.
     guard let last, let entry = try await log.visibleEntries(from: last, maxEntries: 1, maxBytes: .max).first,
       !hidesEntries || !entry.isMarker

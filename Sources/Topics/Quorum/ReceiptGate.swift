@@ -1,4 +1,5 @@
 import Catalog
+import Compaction
 import Election
 import EventLoops
 import Queues
@@ -115,7 +116,7 @@ struct ReceiptGate: Sendable {
     guard let record = records.first else { return held.first }
     return held.first.flatMap { $0.since <= record.since ? $0 : nil } ?? record
   }
-  private var isInheriting: Bool { unread != nil || !inherited.isEmpty }
+  var isInheriting: Bool { unread != nil || !inherited.isEmpty }
   /// Whether one inherited entry stands in for the whole unrecorded log.
   private var awaitsUnrecorded: Bool { unrecorded != nil && !inherited.isEmpty }
 
@@ -132,6 +133,13 @@ struct ReceiptGate: Sendable {
       isInheriting || !held.isEmpty
     else { return nil }
     return Unsettled(after: settled, isExact: !isInheriting)
+  }
+
+  /// No message before this position waits for the quorum; nil if none waits at all.
+  var firstWaiting: Position? {
+    if let entry = inherited.first { return entry.position }
+    if let unread { return unread.after.successor }
+    return atRisk.isEmpty ? held.first { $0.position > .earliest }?.position : settled.successor
   }
 
   /// The regions that keep receipts held, or the quorum from taking effect.

@@ -10,6 +10,18 @@ extension Topic {
   /// A replicator's ``TopicReplicator/progress`` may have changed. On the topic's loop.
   package func replicatorAdvanced() { quorum?.advance() }
 
+  /// With shared message IDs and a synchronous quorum, the last position that clients may be given as the end of the topic.
+  /// A reader would wait forever for a later one if this region were lost. Nil if there is no such limit.
+  package func quorumEnd() async -> Position? {
+    guard let quorum = await perform({ $0.fence?.home.series == nil ? nil : $0.quorum }) else { return nil }
+    // The end would otherwise move backwards when the topic changes brokers.
+    let deadline: NIODeadline = .now() + .seconds(3)
+    while await eventLoop.perform({ quorum.isInheriting }), .now() < deadline, !Task.isCancelled {
+      await pauseUnlessCancelled(for: .milliseconds(20))
+    }
+    return await eventLoop.perform { quorum.safeEnd }
+  }
+
   /// Saves that the quorum is in force before the first message, which the next owner would otherwise take for an old
   /// backlog. Throws ``BrokerError``.
   func startQuorum() async throws {

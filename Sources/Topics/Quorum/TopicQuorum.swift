@@ -263,6 +263,18 @@ final class TopicQuorum: @unchecked Sendable {
     for (_, waiter) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) { waiter.completion(false) }
   }
 
+  // MARK: Readers
+
+  /// Whether entries of an earlier owner, which may have sent their receipts, are still to be judged.
+  var isInheriting: Bool { gate.round != 0 && gate.isInheriting }
+
+  /// The last entry before the first that waits; nil unless the quorum is synchronous.
+  var safeEnd: Position? {
+    guard gate.round != 0, let topic else { return nil }
+    guard let first = gate.firstWaiting else { return topic.writer.position }
+    return topic.log.position(before: first) ?? topic.log.trimmedThrough
+  }
+
   // MARK: Late messages
 
   var unsettled: ReceiptGate.Unsettled? { isEnded || durable?.maxLagMs != 0 ? nil : gate.unsettled }

@@ -82,11 +82,13 @@ package struct SubscriptionRegistry: Sendable {
       do {
         if spec.options.wantsCompacted { subscription.useCompaction(topic.compactor.use()) }
         if let home = topic.fence?.home, home.takeover != nil, spec.options.idEpoch != nil {
-          subscription.replica?.idFloor.allowForTakeover(in: home.epoch)
+          if !spec.options.isInSeries { subscription.replica?.idFloor.allowForTakeover(in: home.epoch) }
           if spec.options.wantsCompacted { subscription.replica?.tableAttached(afterTakeover: home.epoch) }
         }
         var options: ConsumerOptions = spec.options
-        options.idEpoch = spec.options.idEpoch.map { subscription.replica?.idFloor.epoch(atLeast: $0) ?? $0 }
+        options.idEpoch = spec.options.idEpoch.map {
+          subscription.replica?.idFloor.epoch(atLeast: $0, isInSeries: spec.options.isInSeries) ?? $0
+        }
         let consumer = try subscription.addConsumer(options, type: spec.type, sink: sink)
         subscription.noteUse()
         if spec.isReplicated, subscription.isDurable, !subscription.isFlaggedReplicated {

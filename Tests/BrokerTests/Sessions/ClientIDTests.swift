@@ -13,7 +13,7 @@ import TopicLog
   private let high = Position(ledgerID: (1 << 53) - 1, entryID: 5)
 
   private func shown(_ position: Position, _ epoch: Int64) -> Position {
-    ConsumerIDs(ids: ClientMessageIDs(epoch: epoch)).shown(position)
+    ConsumerIDs(numbering: MessageNumbering(ClientMessageIDs(epoch: epoch))).shown(position)
   }
 
   @Test func idsGrowWithEveryEpochAndConvertBack() {

@@ -56,7 +56,7 @@ import Transactions
   }
 
   @Test(arguments: [0, 1, 2, 3] as [Int64]) func anIDOfAnotherEpochIsAConflict(epoch: Int64) throws {
-    let shown = ConsumerIDs(ids: ClientMessageIDs(epoch: 2))
+    let shown = ConsumerIDs(numbering: MessageNumbering(ClientMessageIDs(epoch: 2)))
     let stored = Position(ledgerID: 5 << 33, entryID: 7)
     let id = MessageIDData(ledgerID: ClientMessageIDs(epoch: epoch).shown(ledgerID: stored.ledgerID), entryID: 7)
     let ack = AckCommand(consumerID: 1, type: .individual, messageIDs: [id])

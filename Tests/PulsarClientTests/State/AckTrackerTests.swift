@@ -39,6 +39,17 @@ import Testing
     #expect(tracker.drain().individual == [MessageIDData(ledgerID: 1, entryID: 5)])
   }
 
+  @Test func theBrokerDecidesWhetherACommitSurvivedAReconnect() {
+    for left: Int64 in [0b111, 0b110] {
+      var tracker = AckTracker(acknowledgesIndexes: false, maxGroupSize: 100)
+      _ = tracker.delivered(batch: entry(1, 5), count: 3, ackSet: [])
+      tracker.committed([part(5, 0)], isCumulative: false)
+      tracker.resubscribed()
+      let wanted = tracker.delivered(batch: entry(1, 5), count: 3, ackSet: [left])
+      #expect(wanted.ackSet == [left])
+    }
+  }
+
   @Test func manyAreTakenEntryByEntry() {
     var tracker = AckTracker(acknowledgesIndexes: true, maxGroupSize: 100)
     for id: Int64 in [5, 6] { _ = tracker.delivered(batch: entry(1, id), count: 3, ackSet: []) }

@@ -191,6 +191,7 @@ struct AckTracker {
       guard var bits = batches[entry] else { continue }
       if isCumulative { bits.removeAll(through: Int(id.batchIndex)) } else { _ = bits.remove(Int(id.batchIndex)) }
       guard id.batchIndex < 0 || bits.isEmpty else {
+        bits.hasCommittedAcknowledgement = true
         batches[entry] = bits
         continue
       }
@@ -203,6 +204,8 @@ struct AckTracker {
   /// acknowledged again.
   mutating func resubscribed() {
     if cumulative == nil { cumulativeMark = nil }
+    // A failover can void a commit, and deliver its messages again under the same IDs.
+    for (entry, bits) in batches where bits.hasCommittedAcknowledgement { forget(batch: entry) }
   }
 
   /// Takes out what is to be told now.

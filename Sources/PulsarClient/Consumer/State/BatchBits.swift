@@ -3,6 +3,8 @@ struct BatchBits: Equatable {
   private(set) var words: [UInt64]
   /// Whether a message was acknowledged outside a transaction, which the broker may not know yet.
   var hasPlainAcknowledgement: Bool = false
+  /// Whether a message was removed because its transaction committed.
+  var hasCommittedAcknowledgement: Bool = false
 
   /// All of `count` messages.
   init(count: Int) {
