@@ -102,6 +102,9 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case homeSinceMs = "meridian.home/since"
   case cutLedger = "meridian.home/*/ledger"
   case cutEntry = "meridian.home/*/entry"
+  /// The last entry that the active region of a series had when the topic entered the epoch.
+  case inheritedLedger = "meridian.ids.inherited.ledger"
+  case inheritedEntry = "meridian.ids.inherited.entry"
   case withdrawnAfterLedger = "meridian.withdrawn.*.afterLedger"
   case withdrawnAfterEntry = "meridian.withdrawn.*.afterEntry"
   case withdrawnThroughLedger = "meridian.withdrawn.*.throughLedger"

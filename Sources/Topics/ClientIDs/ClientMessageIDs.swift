@@ -19,6 +19,11 @@ package struct ClientMessageIDs: Hashable, Sendable {
   @inline(__always)
   package func shown(ledgerID: Int64) -> Int64 { ledgerID < 0 ? ledgerID : ledgerID | epoch << Self.epochShift }
 
+  @inline(__always)
+  package func shown(_ position: Position) -> Position {
+    Position(ledgerID: shown(ledgerID: position.ledgerID), entryID: position.entryID)
+  }
+
   /// The position that an acknowledgement means; `earliest`, which acknowledges nothing, if that is ambiguous.
   @inline(__always)
   package func acknowledged(_ id: Position) -> Position {

@@ -24,6 +24,7 @@ final class TopicFence: @unchecked Sendable {
       hasEntered = EpochEntry.isSaved(for: next, in: topic.progressCursor.properties)
       // No ledger of the active region then spans two epochs.
       if next.region == topic.localCluster { topic.log.endLedger() }
+      NumberingKeeper.follow(next, in: topic)
       // Late messages that are still in the network would arrive before their origin can withdraw them.
       if let lost = next.previous, next.isLosslessElection(from: lost) { topic.inbound.closeStreams(from: lost) }
     }
@@ -71,7 +72,8 @@ final class TopicFence: @unchecked Sendable {
 
   /// Starts to save the ``EpochEntry`` unless that is in progress; nil if there is nothing to save.
   func entry(of topic: Topic) -> Task<Void, any Error>? {
-    guard !hasEntered, home.epoch > 0, home.takeover != nil || topic.sharedPolicies.value.isDeduplicationEnabled
+    guard !hasEntered, home.epoch > 0,
+      home.takeover != nil || sharesIDs(topic) || topic.sharedPolicies.value.isDeduplicationEnabled
     else { return nil }
     if let entering { return entering }
     entering = Task(on: topic.eventLoop) { [self] in
@@ -84,6 +86,8 @@ final class TopicFence: @unchecked Sendable {
     }
     return entering
   }
+
+  private func sharesIDs(_ topic: Topic) -> Bool { home.series != nil && home.region == topic.localCluster }
 
   private func enter(_ topic: Topic) async throws {
     topic.eventLoop.assertInEventLoop()
@@ -108,6 +112,8 @@ final class TopicFence: @unchecked Sendable {
     }
     let cuts = home.region == local ? topic.watermarks.filter { lost.contains($0.key.region) } : [:]
     EpochEntry.write(home, cuts: cuts, into: &topic.progressCursor.properties)
+    // In the same turn as the cuts: exactly the messages that they leave out get new IDs.
+    topic.progressCursor.properties[.inheritedLedger, .inheritedEntry] = sharesIDs(topic) ? topic.writer.position : nil
     let snapshot: [UInt8] = topic.snapshots.begin()
     defer { topic.snapshots.end() }
     if topic.writer.position > .earliest {

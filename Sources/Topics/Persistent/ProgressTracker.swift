@@ -42,9 +42,10 @@ struct ProgressTracker {
   // MARK: Snapshots
 
   /// The snapshot at ``position``.
-  func encode(transactions: TransactionBuffer? = nil) -> [UInt8] {
+  func encode(transactions: TransactionBuffer? = nil, runs: RunIndex? = nil) -> [UInt8] {
     var progress: TopicProgress = TopicProgress(counters: counters, judge: judge)
     progress.transactions = transactions
+    progress.runs = runs
     return progress.encode()
   }
 }

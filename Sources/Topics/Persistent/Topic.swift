@@ -101,6 +101,8 @@ public final class Topic: @unchecked Sendable {
   var usageState: TopicUsage.State
   /// Nil until a transaction concerns the topic.
   var transactionDesk: TransactionDesk?
+  /// Nil unless the namespace shares its message IDs, or is about to.
+  var numberingKeeper: NumberingKeeper?
 
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker, isSaved: Bool,

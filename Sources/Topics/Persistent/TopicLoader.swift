@@ -165,8 +165,10 @@ package struct TopicLoader: Sendable {
       if progress.logEpoch > savedEpoch { cursor.properties[.logEpoch] = progress.logEpoch }
       progress.logEpoch = max(progress.logEpoch, savedEpoch)
       if let adoption {
-        if !adoption.found.isEmpty {
-          correct(&progress, by: adoption.found, log)
+        // The index lacks the adopted entries.
+        let hadRuns: Bool = progress.runs.take() != nil
+        if !adoption.found.isEmpty { correct(&progress, by: adoption.found, log) }
+        if !adoption.found.isEmpty || hadRuns {
           cursor.stageMarkDelete(position, attachment: progress.encode())
         }
         // It is saved with the snapshot, so after a crash the ledgers are read again.
@@ -183,6 +185,7 @@ package struct TopicLoader: Sendable {
         log.visibility = topic.transactionDesk
         log.trimFloor = nil
       }
+      topic.numberingKeeper = progress.runs.map(NumberingKeeper.init)
       topic.lifecycle.isTerminated = log.terminatedPosition != nil
       // Nobody reads through it: the tail cache need not wait.
       cursor.isActive = false

@@ -34,6 +34,8 @@ struct TopicProgress: Sendable {
 
   /// Nil unless the log has had transactions.
   var transactions: TransactionBuffer?
+  /// Nil unless the namespace shares its message IDs, or is about to.
+  var runs: RunIndex?
   /// The intents that a replay has found not to apply.
   private(set) var missedIntents: [TransactionBuffer.Effect] = []
 
@@ -69,7 +71,8 @@ struct TopicProgress: Sendable {
     judge.origins.encode(into: &buffer)
     judge.deduplication.encode(into: &buffer)
     // Earlier releases ignore what follows.
-    judge.mirror.replicated.encode(into: &buffer)
+    judge.mirror.replicated.encode(into: &buffer, isLast: runs == nil)
+    if let runs { buffer.writeBytes(runs.encode()) }
     return Array(buffer.readableBytesView)
   }
 
@@ -95,12 +98,15 @@ struct TopicProgress: Sendable {
     counters = TopicCounters(nextIndex: index, localMessages: messages, localBytes: bytes)
     judge = PublishJudge(deduplication: deduplication, origins: origins)
     judge.mirror.replicated = replicated
+    // An index that cannot be read is built again from the log.
+    if buffer.readableBytes > 0 { runs = try? RunIndex(decoding: Array(buffer.readableBytesView)) }
   }
 }
 
 extension TopicProgress {
   /// Learns from an entry of the log, in the log's order.
   mutating func replay(_ entry: LogEntry, deduplicates: Bool) {
+    if runs != nil, !entry.isMarker { runs?.add(RunIndex.Row(entry)) }
     guard let header = try? EntryHeader.parse(entry.payload) else { return }
     var deduplicates: Bool = deduplicates
     let id: TransactionID? = header.brokerEntryMetadata?.transaction

@@ -279,6 +279,7 @@ struct TopicWriter: Sendable {
       }
       let last: Position = Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(count - 1))
       notePublished(at: first, in: UInt32(clamping: localEpoch))
+      if messages != nil { topic.numberingKeeper?.stored(local: count, at: first, epoch: localEpoch) }
       topic.writerState.progress.confirm(through: last, counters: counters)
       topic.snapshots.confirmed(entries: count)
       topic.maintenance.wake()
@@ -353,6 +354,13 @@ struct TopicWriter: Sendable {
 
         notePublished(at: position, in: localEpoch)
         var rest = accepted[indices]
+        if let keeper: NumberingKeeper = topic.numberingKeeper {
+          switch producer.kind {
+          case .client: keeper.stored(local: rest.count, at: position, epoch: Int(localEpoch))
+          case .pulsarReplicator: keeper.stored(local: rest.count, at: position, epoch: logEpoch)
+          case .stream: keeper.stored(replicated: rest, of: run, transactional, at: position)
+          }
+        }
         // The entries are readable from now on, so the buffer comes before everything that could start a read.
         let hasTransactions: Bool = topic.transactionDesk != nil
         if hasTransactions {
@@ -564,14 +572,15 @@ struct TopicWriter: Sendable {
 
   /// The snapshot at ``position``. It first drops what the transactions no longer need.
   func encodeSnapshot() -> [UInt8] {
+    let runs: RunIndex? = topic.numberingKeeper?.snapshot(of: topic)
     guard topic.transactions.isUsed, let desk: TransactionDesk = topic.transactionDesk else {
-      return topic.writerState.progress.encode()
+      return topic.writerState.progress.encode(runs: runs)
     }
     desk.trim(topic, nowMs: WallClock.nowMs())
     for name in desk.pruneHoles(by: topic.writerState.progress.judge.deduplication) {
       topic.writerState.progress.judge.deduplication.replaceMark(of: name, with: nil)
     }
-    return topic.writerState.progress.encode(transactions: desk.buffer)
+    return topic.writerState.progress.encode(transactions: desk.buffer, runs: runs)
   }
 
   /// How many producers have not fitted in the snapshot.

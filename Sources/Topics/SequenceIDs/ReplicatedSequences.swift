@@ -117,8 +117,8 @@ struct ReplicatedSequences: Sendable {
   // MARK: Snapshot
 
   /// Appends the latest producers that the snapshot has room for. Writes nothing if it is empty.
-  func encode(into buffer: inout ByteBuffer) {
-    guard !producers.isEmpty else { return }
+  func encode(into buffer: inout ByteBuffer, isLast: Bool = true) {
+    guard !producers.isEmpty || !isLast else { return }
     var kept: ArraySlice<(key: String, value: Producer)> = oldestFirst[...]
     var excess: Int = bytes - max(Self.reservedBytes, Self.maximumBytes - buffer.readableBytes)
     while excess > 0, let oldest = kept.popFirst() { excess -= Self.size(of: oldest.value, named: oldest.key) }
