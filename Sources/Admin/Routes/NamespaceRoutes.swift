@@ -25,6 +25,7 @@ struct NamespaceRoutes {
       shown.home = nil
       shown.epochTrail = nil
       shown.clientMove = nil
+      shown.seriesEnrolment = nil
       shown.refilled = nil
       shown.restore = nil
       services.showReplicatorExemption(in: &shown, to: request)

@@ -128,6 +128,7 @@ final class SeriesWriter {
     var saved: NamespacePolicies = policies
     // An offload policy can contain credentials.
     (saved.offloadPolicies, saved.backup, saved.policySync, saved.clientMove) = (nil, nil, nil, nil)
+    saved.seriesEnrolment = nil
     saved.residencyDeny = site.broker.policies.cachedLimits(for: namespace).denied.union(saved.residencyDeny).sorted()
     manifest.policies = saved
     manifest.deletions = notes.map { SavedDeletion(topic: SavedTopicID(name: $0.topic, id: $0.id), atMs: $0.atMs) }

@@ -72,7 +72,10 @@ public final class TopicDeleter: Sendable {
       return
     }
     try await context.policies.requireUnprotected(name.namespace, to: "delete topic \(name)")
-    if end != .forsaken { try await standbyGuard.check(name, parts: [name]) }
+    if end != .forsaken {
+      try await standbyGuard.check(name, parts: [name])
+      try await markSeries(deleting: name, end)
+    }
     if end != .forced {
       // Checked and closed in one: nobody can publish in between. Nothing that may fail comes behind that but the removal,
       // after which a topic that is still there is loaded anew.
@@ -94,6 +97,18 @@ public final class TopicDeleter: Sendable {
     }
   }
 
+  /// The other regions keep their copies. A deletion that is refused, or that removes no message, changes nothing.
+  private func markSeries(deleting name: TopicName, _ end: TopicEnd) async throws {
+    guard context.policies.unmarkedSeries(of: name.namespace) != nil else { return }
+    // A forced deletion must also work for a topic that cannot be loaded.
+    let topic: Topic? = end == .forced ? topics.loadedTopic(name) : try await topics.existingTopic(name)
+    let isEmpty: Bool? = try await topic?.onLoop { topic in
+      if end != .forced { try topic.requireDeletable() }
+      return topic.history.first(after: .earliest) == nil && topic.lifecycle.pendingAppends == 0
+    }
+    if isEmpty != true { try await context.policies.markSeries(.deletion, by: name) }
+  }
+
   /// Deletes a partitioned topic with all its partitions. Without `force`, connected clients, a backlog and replication
   /// are reasons to refuse. If it fails half way, the topic is gone all the same, and the rest is removed later.
   public func deletePartitionedTopic(_ name: TopicName, force: Bool) async throws {
@@ -105,7 +120,10 @@ public final class TopicDeleter: Sendable {
       try await standbyGuard.check(name, parts: (0..<count).map { name.partition($0) })
     }
     try context.policies.requireNoRestore(of: name)
-    if force { try await localDeletions.record((0..<count).map { name.partition($0) }) }
+    if force {
+      try await context.policies.markSeries(.deletion, by: name)
+      try await localDeletions.record((0..<count).map { name.partition($0) })
+    }
     guard !force, let whole = try await resolver.partitionedMetadata(of: name) else {
       return try await delete(.partitionedTopic(name))
     }
@@ -115,6 +133,7 @@ public final class TopicDeleter: Sendable {
         try await reserve(name.partition(index))
         reserved.append(name.partition(index))
       }
+      try await context.policies.markSeries(.deletion, by: name)
       try await context.policies.mark(.partitionedTopic(name))
     } catch {
       await release(reserved)

@@ -44,6 +44,7 @@ final class TurnReceiver: Sendable {
     }
     let obstacle: String? = try await topic.eventLoop.submit { [survey] in try topic.order.obstacle(to: request, survey)
     }.get()
+    if obstacle == nil { try await topic.marks.willGrant(request) }
     if obstacle == nil, let start = request.start { try await topic.epochStarts.save(start, of: request.origin) }
     return .with { if let obstacle { $0.obstacle = obstacle } }
   }

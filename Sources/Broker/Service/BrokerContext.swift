@@ -32,7 +32,8 @@ final class BrokerContext: Sendable {
     votes = StoredVotes(of: configuration.clusterName, in: metadata, logger: logger)
     loader = TopicLoader(
       configuration: configuration, metadata: metadata, ledgers: ledgers,
-      cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), schemas: schemas, archives: archives,
+      cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), policies: policies, schemas: schemas,
+      archives: archives,
       logger: logger)
   }
 

@@ -121,6 +121,11 @@ public final class PolicyTable: Sendable {
   package let epochTrail: Policy<EpochTrail> = Policy<EpochTrail>("the failover epochs seen here (internal)")
     .namespace("meridian_epoch_trail", path: nil)
 
+  package let seriesEnrolment: Policy<SeriesEnrolment> = Policy(
+    "whether this region can keep shared message IDs (internal)"
+  )
+  .namespace("meridian_series_enrolment", path: nil)
+
   package let clientMove: Policy<ClientMove> = Policy<ClientMove>("the clients that a failover moves here (internal)")
     .namespace("meridian_client_move", path: nil)
 

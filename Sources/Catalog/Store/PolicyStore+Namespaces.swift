@@ -27,6 +27,7 @@ extension PolicyStore {
     policies.policySync = nil
     // A copy of another namespace's policies must not write into that namespace's backup.
     policies.backup = nil
+    policies.seriesEnrolment = nil
     if policies.replicationClusters.isEmpty {
       policies.replicationClusters = [localCluster]
     } else {
@@ -87,6 +88,9 @@ extension PolicyStore {
       if let home = policies.home, home != present.home, policies.epochTrail?.leading(to: home) == nil {
         policies.epochTrail = EpochTrail.extending(
           present.epochTrail, from: present.home ?? NamespaceHome(), to: home, in: localCluster)
+      }
+      if let enrolment = policies.seriesEnrolment {
+        policies.seriesEnrolment = enrolment.following(present, to: policies, in: localCluster)
       }
       try policies.check(insteadOf: present)
       if policies.relay != present.relay { try requireNoWitness(in: policies.relay) }

@@ -18,7 +18,7 @@ public final class PolicyStore: Sendable {
   /// Changes with ``cachedPauses``, so that senders can check for a change without the lock.
   package let pauseRevision: ManagedAtomic<Int> = ManagedAtomic(0)
   package let voterGuards: VoterGuards = VoterGuards()
-  private let logger: Logger
+  let logger: Logger
 
   private struct State: Sendable {
     var clusters = VersionedMap<String, ClusterData>()

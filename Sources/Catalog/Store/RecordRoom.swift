@@ -31,7 +31,9 @@ package enum RecordRoom: CaseIterable, Sendable {
     func isReserved(_ field: some PolicyDeclaration) -> Bool {
       field.facts.isForSuperusers && old[field, in: cluster] != new[field, in: cluster]
     }
-    if old.home != new.home || old.clientMove != new.clientMove { return .reserve }
+    if old.home != new.home || old.clientMove != new.clientMove || old.seriesEnrolment != new.seriesEnrolment {
+      return .reserve
+    }
     if old.refill != new.refill || old.refilled != new.refilled || old.restore != new.restore { return .reserve }
     // The list of clusters is short, because each of them must exist.
     if old.bundles != new.bundles || old.replicationClusters != new.replicationClusters { return .superuser }

@@ -61,6 +61,13 @@ package struct OwedEntries: Codable, Hashable, Sendable {
 
 /// A stream's request to send the entries of a failover epoch. The destination has confirmed all its earlier entries.
 package struct TurnRequest: Codable, Hashable, Sendable {
+  package struct MarkNotice: Codable, Hashable, Sendable {
+    package let mark: SeriesMark
+    package let series: Int64
+
+    package init(_ mark: SeriesMark, series: Int64) { (self.mark, self.series) = (mark, series) }
+  }
+
   package var origin: OwedEntries.Origin
   package var epoch: Int
   /// When the origin stored the next entry.
@@ -71,6 +78,10 @@ package struct TurnRequest: Codable, Hashable, Sendable {
   package var regions: [String]
   /// The origin's last start at or before the next entry, if the destination supports epoch starts.
   package var start: EpochStart?
+  /// In a series, the origins of ``start`` whose watermarks may differ: their entries were compared, or are trimmed.
+  package var settledOrigins: [OwedEntries.Origin]?
+  /// The sender's mark, which the destination takes over.
+  package var mark: MarkNotice?
 
   package init(origin: OwedEntries.Origin, epoch: Int, storedAtMs: Int64, owed: OwedEntries, regions: [String] = []) {
     (self.origin, self.epoch, self.storedAtMs) = (origin, epoch, storedAtMs)
@@ -83,5 +94,15 @@ package struct TurnRequest: Codable, Hashable, Sendable {
       throw PolicyError(.badRequest, "Invalid turn request: the epoch \(epoch) is out of range")
     }
     try start?.validate()
+    try mark?.mark.validate()
+  }
+
+  /// Whether the origin may have had messages before this epoch that the destination lacks.
+  package func followsEntries(missingIn destination: String, watermarks: [OwedEntries.Origin: Position]) -> Bool {
+    guard let start, start.epoch == epoch, start.watermarks.count < EpochStart.maximumWatermarks else { return true }
+    return start.watermarks.contains {
+      $0.origin.region != destination && $0.last > watermarks[$0.origin] ?? .earliest
+        && settledOrigins?.contains($0.origin) != true
+    }
   }
 }

@@ -96,6 +96,7 @@ extension Replicator {
       pass(last, recording: nil)
       return eventLoop.makeSucceededFuture(())
     }
+    topic.marks.note(.gap, towards: link.remote)
     let gap: ReplicationGap = drops.prepare(
       after: state.acknowledged, through: last.position, lastStored: state.lastStored, gaps: state.remote.gaps,
       since: since, nowMs: WallClock.nowMs())

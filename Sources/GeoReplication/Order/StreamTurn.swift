@@ -18,6 +18,7 @@ final class StreamTurn: @unchecked Sendable {
   private(set) var obstacle: String?
   private let entry: BrokerEntryMetadataView
   private let start: EpochStart?
+  private let mark: TurnRequest.MarkNotice?
   private let topic: Topic
   private let link: Link
   private weak var stream: OutboundStream?
@@ -29,7 +30,7 @@ final class StreamTurn: @unchecked Sendable {
     over link: Link
   ) {
     (self.stream, self.entry, self.topic, self.link) = (stream, entry, topic, link)
-    self.start = start
+    (self.start, mark) = (start, topic.marks.notice)
     schedule(in: .zero)
   }
 
@@ -66,7 +67,7 @@ final class StreamTurn: @unchecked Sendable {
       case .success(let reply) where reply.hasObstacle:
         obstacle = "\(link.remote) is waiting for \(String(decoding: reply.obstacle.utf8.prefix(300), as: UTF8.self))"
         askLater()
-      case .success: stream.turnGranted(epoch: entry.publishEpoch, start: start)
+      case .success: stream.turnGranted(epoch: entry.publishEpoch, start: start, markedSeries: mark?.series)
       }
     }
   }
@@ -79,7 +80,8 @@ final class StreamTurn: @unchecked Sendable {
       epoch: entry.publishEpoch, storedAtMs: entry.origin?.storedAtMs ?? entry.brokerTimestampMs ?? 0,
       owed: try topic.order.owed(to: .init(region: link.remote, incarnation: peer.incarnation)),
       regions: topic.policies.plan.remoteClusters.sorted())
-    request.start = start
+    (request.start, request.mark) = (start, mark)
+    request.settledOrigins = topic.marks.settledOrigins(of: request)
     let message: LinkOrderTurn = try .with {
       ($0.topic, $0.body) = (topic.name.description, Data(try PolicyJSON.encode(request)))
     }

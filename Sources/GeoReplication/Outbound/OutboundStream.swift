@@ -67,7 +67,9 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   private var admittedEpoch: Int = .max
   /// Nil if the destination does not support epoch starts.
   private var sentStarts: SentEpochStarts?
-  /// Present while the next entry is of a later epoch, or follows a new epoch start.
+  /// The series in which the destination knows this region to be marked.
+  private var markedSeries: Int64?
+  /// Present while the next entry is of a later epoch, or follows a new epoch start or mark.
   private(set) var turn: StreamTurn?
   /// What the remote calls the versions of the topic's schemas.
   private var schemaVersions: [ByteBuffer: ByteBuffer] = [:]
@@ -141,6 +143,8 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
       watermark: resume.map { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) } ?? .earliest)
   }
 
+  private var owesMark: Bool { topic.marks.notice.map { $0.series != markedSeries && sentStarts != nil } ?? false }
+
   /// Asks for a turn if the entry needs one.
   private func awaitsTurn(before entry: BrokerEntryMetadataView, at position: Position) -> Bool {
     func findStart() -> EpochStart? {
@@ -149,7 +153,8 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
       return topic.epochStarts.last(of: origin, atOrBefore: position)
     }
     let epoch: Int = entry.publishEpoch
-    guard epoch > admittedEpoch || sentStarts?.isDue(before: position, in: epoch, find: findStart) == true else {
+    guard epoch > admittedEpoch || owesMark || sentStarts?.isDue(before: position, in: epoch, find: findStart) == true
+    else {
       return false
     }
     turn =
@@ -157,7 +162,8 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     return true
   }
 
-  func turnGranted(epoch: Int, start: EpochStart?) {
+  func turnGranted(epoch: Int, start: EpochStart?, markedSeries: Int64?) {
+    self.markedSeries = markedSeries
     (admittedEpoch, turn) = (max(admittedEpoch, epoch), nil)
     if let start { sentStarts?.delivered(start) }
     resume()
@@ -227,7 +233,8 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   ) throws
     -> MetadataRewriter.Parts?
   {
-    if header.brokerEntryMetadata?.publishEpoch ?? 0 > min(0, admittedEpoch), let entry = header.brokerEntryMetadata,
+    if header.brokerEntryMetadata?.publishEpoch ?? 0 > min(0, admittedEpoch) || owesMark,
+      let entry = header.brokerEntryMetadata,
       awaitsTurn(before: entry, at: position)
     {
       return nil

@@ -70,7 +70,9 @@ extension Replicator {
     case .send(let known, _, _), .held(let known): facts = known
     case .blocked: facts = EntryFilter.place(of: entry)
     }
-    return state.skipsByOrder(entry.position) ? .skip(facts) : verdict
+    guard state.skipsByOrder(entry.position) else { return verdict }
+    topic.marks.note(.gap, towards: link.remote)
+    return .skip(facts)
   }
 
   /// Answers the operator when the order is complete or nothing is left to skip, and reports the gap to the region.

@@ -71,6 +71,7 @@ extension Replicator {
   }
 
   func noteViewIsSent(through end: Position) {
+    topic.marks.note(.compactedView, towards: link.remote)
     guard chain.compactedThrough != end else { return }
     chain.compactedThrough = end
     saveProperties()

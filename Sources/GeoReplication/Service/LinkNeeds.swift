@@ -25,6 +25,7 @@ struct LinkNeeds: Equatable, Sendable {
     var rest: NamespacePolicies = own
     rest.home = nil
     rest.epochTrail = nil
+    rest.seriesEnrolment = nil
     (regions, policies) = (named, rest)
   }
 }

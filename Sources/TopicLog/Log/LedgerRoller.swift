@@ -37,8 +37,9 @@ final class LedgerRoller: @unchecked Sendable {
   private unowned let log: TopicLog
   private var pipeline: AppendPipeline
   private var pending: Deque<PendingAppend> = []
-  /// The appends that wait for the topic's record or for a new ledger; nil unless either is being written for them.
+  /// The appends that wait for metadata or for a new ledger; nil unless either is being written for them.
   private var held: [PendingAppend]?
+  @Rare private var prerequisite: Task<Void, any Error>?
   private var needsSave: Bool = false
   /// Whether the next append must begin a ledger.
   private var needsLedger: Bool = false
@@ -130,6 +131,14 @@ final class LedgerRoller: @unchecked Sendable {
     hold()
   }
 
+  func hold(until write: @escaping @Sendable () async throws -> Void) {
+    prerequisite = Task(on: log.eventLoop) { [earlier = prerequisite] in
+      try await earlier?.value
+      try await write()
+    }
+    hold()
+  }
+
   private func hold() {
     guard held == nil else { return }
     held = []
@@ -140,7 +149,10 @@ final class LedgerRoller: @unchecked Sendable {
     if needsLedger { await leaveLedger() }
     do {
       // A save that is under way may lack the latest reason to hold.
-      while log.endReason == nil, exchange(&needsSave, with: false) { try await log.record.save() }
+      while log.endReason == nil, needsSave || prerequisite != nil {
+        if let write = prerequisite.take() { try await write.value }
+        if exchange(&needsSave, with: false) { try await log.record.save() }
+      }
     } catch {
       log.fail(error as? TopicLogError ?? .metadata(topic: log.name, reason: "\(error)"))
     }

@@ -167,6 +167,9 @@ public final class TopicLog: @unchecked Sendable {
   /// Makes the next append begin a new ledger. If none can be created, the current one continues. On the loop.
   package func endLedger() { roller.endLedger() }
 
+  /// Later appends are written only after `write` has returned. If it throws, the log ends. On the loop.
+  package func holdAppends(until write: @escaping @Sendable () async throws -> Void) { roller.hold(until: write) }
+
   // MARK: Positions
 
   /// The last entry that is durable; `Position.earliest` if nothing was ever written. It may have been trimmed since, and

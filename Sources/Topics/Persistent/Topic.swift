@@ -73,6 +73,7 @@ public final class Topic: @unchecked Sendable {
   var entryCheck: EntryCheck { EntryCheck(self) }
   var producers: ProducerRegistry { ProducerRegistry(self) }
   var inbound: InboundStreams { InboundStreams(self) }
+  package var marks: TopicMarks { TopicMarks(self) }
   package var order: TopicOrder { TopicOrder(self) }
   package var epochStarts: EpochStartStore {
     EpochStartStore(progressCursor, local: OriginKey(region: localCluster, incarnation: incarnation), on: eventLoop)
@@ -91,6 +92,7 @@ public final class Topic: @unchecked Sendable {
   var entryCheckState: EntryCheck.State = EntryCheck.State()
   var producerState: ProducerRegistry.State = ProducerRegistry.State()
   var inboundState: InboundStreams.State = InboundStreams.State()
+  var markState: TopicMarks.State?
   var orderState: TopicOrder.State = TopicOrder.State()
   var subscriptionState: SubscriptionRegistry.State = SubscriptionRegistry.State()
   var syncState: SubscriptionSync.State = SubscriptionSync.State()
@@ -228,6 +230,7 @@ public final class Topic: @unchecked Sendable {
   }
 
   private func enforcePolicies() {
+    marks.policiesApplied()
     producers.apply(policies.common.publishRate, LagPacing.Objective.all(in: policies))
     subscriptions.applyLimits()
     if let home = sharedPolicies.value.common.home {

@@ -42,14 +42,15 @@ package struct TopicLoader: Sendable {
 
   package init(
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
-    schemas: SchemaRegistry, archives: (any LedgerArchives)? = nil, logger: Logger
+    policies: PolicyStore, schemas: SchemaRegistry, archives: (any LedgerArchives)? = nil, logger: Logger
   ) {
     storage = StorageQueue(
       maximumWindow: configuration.maxMessagePublishBufferSize > 0
         ? configuration.maxMessagePublishBufferSize / 4 : 64 << 20,
       guaranteedReadRate: ledgers.configuration.minimumBackgroundBytesPerSecond,
       readMemory: MemoryBudget(limit: configuration.maxReadsInFlightSize))
-    services = TopicServices(configuration: configuration, metadata: metadata, schemas: schemas, logger: logger)
+    services = TopicServices(
+      configuration: configuration, metadata: metadata, policies: policies, schemas: schemas, logger: logger)
     self.ledgers = ledgers
     self.archives = archives
     self.cache = cache

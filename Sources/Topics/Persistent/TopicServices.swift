@@ -1,3 +1,4 @@
+import Catalog
 import Compaction
 import EventLoops
 import MetadataStore
@@ -9,6 +10,7 @@ import Transactions
 final class TopicServices: Sendable {
   let configuration: LiveConfiguration
   let metadata: any MetadataStore
+  let policies: PolicyStore
   let schemas: SchemaRegistry
   let compactionSlots: FairLimit
   let deletions: GlobalDeletionStore
@@ -16,9 +18,13 @@ final class TopicServices: Sendable {
   let publishTimes: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
   let transactionReporter: NIOLockedValueBox<(any TransactionReporter)?> = NIOLockedValueBox(nil)
 
-  init(configuration: BrokerConfiguration, metadata: any MetadataStore, schemas: SchemaRegistry, logger: Logger) {
+  init(
+    configuration: BrokerConfiguration, metadata: any MetadataStore, policies: PolicyStore, schemas: SchemaRegistry,
+    logger: Logger
+  ) {
     self.configuration = LiveConfiguration(configuration)
     self.metadata = metadata
+    self.policies = policies
     self.schemas = schemas
     compactionSlots = FairLimit(FairSlots.Limits(total: configuration.compaction.maxConcurrentRuns))
     deletions = GlobalDeletionStore(metadata: metadata, logger: logger)

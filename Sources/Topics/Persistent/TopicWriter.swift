@@ -129,6 +129,7 @@ struct TopicWriter: Sendable {
         producer.answer(pending.receiptOfDuplicate, bytes: pending.bytes)
       }
     }
+    if topic.markState != nil { topic.marks.willStore(accepted, of: run, isOfClient: isOfClient) }
     append(
       entries, accepted, marks, transactional, of: producer, in: run, localEpoch: isOfClient ? header.localEpoch : 0,
       nowMs: nowMs, ticket: ticket)
@@ -191,6 +192,11 @@ struct TopicWriter: Sendable {
         }
         header.origin = mark.origin
         header.overtakenBy = enter(mark.origin?.publishEpoch ?? 0)
+        if topic.markState != nil {
+          topic.marks.willStore(
+            from: origin.region, epoch: mark.origin?.publishEpoch ?? 0, isOvertaken: header.overtakenBy != 0,
+            isTransactional: send.isTransactional)
+        }
         stamp(&pending, &header, isLocal: false)
         var followers: Range<Int> = index..<index
         if send.isTransactional {

@@ -8,6 +8,7 @@ struct CommonPolicies: Hashable, Sendable {
   let restore: RestoreOrder?
   let home: NamespaceHome?
   let epochTrail: EpochTrail?
+  let isEnrolledInSeries: Bool
   let replicationBacklogLimit: ReplicationBacklogLimit?
   let replicationStartPoint: ReplicationStartPoint
   let replicateSubscriptions: Bool
@@ -29,6 +30,7 @@ struct CommonPolicies: Hashable, Sendable {
     restore = applied[PolicyTable.shared.restore]
     home = applied[PolicyTable.shared.home]
     epochTrail = applied[PolicyTable.shared.epochTrail]
+    isEnrolledInSeries = applied[PolicyTable.shared.seriesEnrolment] != nil
     replicationBacklogLimit = applied[PolicyTable.shared.replicationBacklogLimit]
     replicationStartPoint = applied.replicationStartPoint
     replicateSubscriptions = applied.replicateSubscriptions

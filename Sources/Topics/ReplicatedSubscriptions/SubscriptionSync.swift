@@ -72,6 +72,7 @@ struct SubscriptionSync: Sendable {
     )
     let isRequested: Bool = subscription.isFlaggedReplicated || isDefault && !subscription.isReplicationTurnedOff
     subscription.isReplicated = isRequested && disabledReason == nil
+    if !subscription.isReplicated { topic.marks.note(.unreplicatedSubscription) }
     if subscription.isReplicated && !regions.isEmpty || subscription.cursor.replication != nil {
       requireHost().track(subscription)
     }
@@ -96,6 +97,7 @@ struct SubscriptionSync: Sendable {
     guard subscription.isDurable else {
       throw BrokerError(.notAllowed, "Subscription \(name) is not durable, so it cannot be replicated")
     }
+    if !isOn { try await topic.marks.save(.unreplicatedSubscription) }
     await topic.perform { _ in
       subscription.setReplicationFlag(isOn)
       apply(to: subscription)

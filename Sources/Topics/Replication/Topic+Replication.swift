@@ -72,6 +72,12 @@ extension Topic {
 
   /// Stores the gaps that another region reports. They are durable when it returns.
   package func recordGaps(_ gaps: [ReplicationGap], from region: String) async throws {
+    // First, because the gaps would not be new after a crash.
+    if services.policies.unmarkedSeries(of: name.namespace) != nil,
+      try await onLoop({ try $0.lacks(gaps, from: region) })
+    {
+      try await marks.save(.gap)
+    }
     try await onLoop { topic in
       try topic.policies.plan.requireAccepted(region, topic.name)
       topic.noteGaps(gaps, from: region)
@@ -82,6 +88,12 @@ extension Topic {
     } catch {
       throw BrokerError(.persistence, "Failed to save the gap records of region \(region): \(error)")
     }
+  }
+
+  private func lacks(_ gaps: [ReplicationGap], from region: String) throws -> Bool {
+    try policies.plan.requireAccepted(region, name)
+    var known: ReplicationGaps = ReplicationGaps(properties: progressCursor.properties, region: region)
+    return gaps.contains { known.add($0) }
   }
 
   /// Records gaps in the messages of `region`, and returns whether any was new. The caller makes them durable.
@@ -103,6 +115,7 @@ extension Topic {
         ])
     }
     guard isNew else { return false }
+    marks.note(.gap)
     var properties = progressCursor.properties
     known.write(into: &properties, region: region)
     if isSkip { properties[.lastSkipMs] = WallClock.nowMs() }

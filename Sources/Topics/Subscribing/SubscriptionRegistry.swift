@@ -203,6 +203,7 @@ package struct SubscriptionRegistry: Sendable {
     let limits = try await topic.onLoop { $0.subscriptions.limits() }
     let result: Result<Subscription, any Error>
     do {
+      if replication == nil { try await topic.marks.save(.unreplicatedSubscription) }
       let subscription = try await Subscription.open(
         topic: topic.name, name: name, log: topic.log, initial: initial, configuration: limits, properties: properties,
         isReplicated: isReplicated, replication: replication, wallClockMs: { WallClock.nowMs() })

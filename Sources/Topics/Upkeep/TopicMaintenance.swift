@@ -183,6 +183,7 @@ package struct TopicMaintenance: Sendable {
     try await topic.onLoop { try TopicRestore($0).requireFinished() }
     // The log is kept from the last snapshot on.
     try await topic.snapshots.save()
+    try await topic.marks.save(.truncation)
     try await topic.log.truncate()
   }
 
