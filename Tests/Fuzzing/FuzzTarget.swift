@@ -3,7 +3,7 @@ import Bytes
 /// The parsers that meet the outside. Each has a folder of inputs in `Corpus`.
 public enum FuzzTarget: String, CaseIterable, Sendable {
   case frames, protobuf, http, json, jwt, properties, topology, bookie, journal, entrylog, index, compressed
-  case xml, credentials, avro, descriptors, pattern, link, offload, view, election, transaction, pack, manifest
+  case xml, credentials, avro, descriptors, pattern, link, offload, view, election, transaction, pack, manifest, runs
 
   /// Throws if the main parser of the target refuses the bytes. A trap is a finding.
   public func feed(_ bytes: [UInt8]) throws {
@@ -32,6 +32,7 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
     case .transaction: try TransactionFuzzing.messages(bytes)
     case .pack: try BackupFuzzing.pack(bytes)
     case .manifest: try BackupFuzzing.manifest(bytes)
+    case .runs: try NumberingFuzzing.runs(bytes)
     }
   }
 }

@@ -8,7 +8,7 @@ import Testing
 struct MutationTests {
   @Test(arguments: [
     FuzzTarget.xml, .avro, .descriptors, .pattern, .link, .offload, .view, .credentials, .election, .transaction, .pack,
-    .manifest,
+    .manifest, .runs,
   ])
   func propertiesHoldForMutatedSeeds(_ target: FuzzTarget) throws {
     let folder = URL(filePath: #filePath + "/../../Fuzzing/Corpus/\(target)").standardized

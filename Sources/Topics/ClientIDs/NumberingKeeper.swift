@@ -72,6 +72,7 @@ final class NumberingKeeper: @unchecked Sendable {
 
   private static func reportTooManyRows(in topic: Topic) {
     topic.logger.warning("the index of shared message IDs is full", metadata: ["limit": "\(RunIndex.maximumRows)"])
+    topic.marks.note(.indexFull)
   }
 
   // MARK: Appends and snapshots
@@ -98,10 +99,17 @@ final class NumberingKeeper: @unchecked Sendable {
   }
 
   /// The index to save, without the rows of entries that are gone.
-  func snapshot(of topic: Topic) -> RunIndex {
+  func snapshot(of topic: Topic) -> RunIndex? {
     if !topic.compactor.hasCursor, let end: Position = topic.log.deletedThrough { index.trim(through: end) }
-    if index.rows.count > RunIndex.maximumRows { abandon(in: topic) }
-    return index
+    guard index.rows.count > RunIndex.maximumRows else { return index }
+    if topic.compactor.hasCursor, let home: NamespaceHome = topic.fence?.home {
+      // A new index has no rows for the messages that compaction has removed.
+      topic.numberingKeeper = nil
+      Self.follow(home, in: topic)
+    } else {
+      abandon(in: topic)
+    }
+    return topic.numberingKeeper?.index
   }
 
   // MARK: The numbering
