@@ -19,9 +19,15 @@ package protocol FailoverSite: Sendable {
   func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer
   /// One answer for each topic, in order, or none if the region cannot tell. It loads no topic.
   func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks]
+  /// Takes part in a comparison of the regions, for shared message IDs.
+  func series(_ call: SeriesCall, in namespace: NamespaceName) async throws -> SeriesAnswer
 }
 
 extension FailoverSite {
+  package func series(_ call: SeriesCall, in namespace: NamespaceName) async throws -> SeriesAnswer {
+    throw FailoverError(.unreachable, "it does not answer")
+  }
+
   package func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks] {
     []
   }

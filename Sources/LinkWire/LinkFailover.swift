@@ -4,3 +4,7 @@ extension LinkFailover: LinkMessage {
   /// Identifies the message on the wire.
   public static var kind: LinkMessageKind { .failover }
 }
+
+extension LinkFailover: RoutableMessage {
+  package var subject: LinkSubject { .namespace(namespace) }
+}

@@ -68,6 +68,10 @@ struct FailoverRoutes {
       let topics: [TopicName] = try request.json([TopicName].self, "list of topics")
       return try .json(await broker.failover.savedWatermarks(of: topics, in: request.namespace))
     }
+    routes.post("\(one)/series", needs: .operate) { request in
+      let call: SeriesCall = try request.json(SeriesCall.self, "step of a comparison")
+      return try .json(await broker.failover.series(call, in: request.namespace))
+    }
     routes.get("\(one)/divergence/entries", needs: .administer) { try .json(await entries($0)) }
     routes.post("\(one)/divergence/void", needs: .administer) { request in
       let query: VoidQuery = try request.json(VoidQuery.self, "query")

@@ -119,7 +119,7 @@ extension FailoverOrder {
     case .discard: !profile.parked.values.contains(where: \.hasMessages)
     // A topic with an undecided transaction is never parked.
     case .transactions: true
-    case .cuts, .divergence: false
+    case .cuts, .divergence, .series: false
     }
   }
 
@@ -127,7 +127,7 @@ extension FailoverOrder {
     switch self {
     case .settle: home.transition == nil
     case .facts(let target): target == local
-    case .discard, .cuts, .divergence, .transactions: false
+    case .discard, .cuts, .divergence, .series, .transactions: false
     }
   }
 

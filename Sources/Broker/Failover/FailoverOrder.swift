@@ -17,6 +17,8 @@ package enum FailoverOrder: Codable, Sendable {
   case divergence(cuts: NameMap<Position>, topics: [TopicName]?)
   /// An earlier release refuses it.
   case transactions(survey: TransactionSurvey)
+  /// An earlier release refuses it.
+  case series(job: SeriesCall.Job, topics: [TopicName], epoch: Int)
 }
 
 /// The result of a ``FailoverOrder`` for some topics.
@@ -39,6 +41,7 @@ struct FailoverPart: Codable, Sendable {
   /// True while a broker cannot count them.
   var isListing: Bool?
   var transactions: TransactionSurvey.Page?
+  var series: [SeriesAnswer.Result]?
 
   /// For ``FailoverState/uncheckedTopics``.
   var uncheckedTopics: Int? { isListing == true ? 0 : unchecked }
@@ -55,6 +58,7 @@ struct FailoverPart: Codable, Sendable {
     divergence += other.divergence
     if let more = other.finished, finished?.append(contentsOf: more) == nil { finished = more }
     if let more = other.unchecked { unchecked = (unchecked ?? 0) &+ more }
+    if let more = other.series, series?.append(contentsOf: more) == nil { series = more }
     isListing = isListing ?? other.isListing
     if let more = other.transactions, transactions?.add(more) == nil { transactions = more }
   }
@@ -72,6 +76,12 @@ extension FailoverOrder {
       return try await DivergenceCheck(broker: broker, home: home, cuts: nil).run(on: topics, in: namespace)
     case .divergence(let cuts, let topics):
       return try await DivergenceCheck(broker: broker, home: home, cuts: cuts).run(on: topics, in: namespace)
+    case .series(let job, let topics, let epoch):
+      guard epoch == home.epoch, epoch == broker.resolver.home(of: namespace).epoch else {
+        return FailoverPart(pending: ["it is not in failover epoch \(epoch)"])
+      }
+      if topics.isEmpty { await broker.policyUpdater.policiesChanged(namespace) }
+      return await SeriesWork(job: job, home: home, broker: broker).run(on: topics)
     case .transactions(let survey) where survey.epoch != home.epoch:
       throw BrokerError.notReady("Namespace \(namespace) is not in failover epoch \(survey.epoch)")
     case .settle, .discard, .facts, .transactions: await broker.policyUpdater.policiesChanged(namespace)
@@ -127,7 +137,7 @@ extension FailoverOrder {
     case .transactions(let survey):
       try await topic.settle(epoch, until: deadline)
       part.transactions = survey.page(of: try await topic.undecidedTransactions(in: survey.epoch))
-    case .cuts, .divergence: break
+    case .cuts, .divergence, .series: break
     }
     return part
   }

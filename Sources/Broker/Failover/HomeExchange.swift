@@ -57,7 +57,11 @@ final class HomeExchange: Sendable {
   /// Runs until it is cancelled.
   func run(_ broker: Broker) async {
     let events = broker.policies.changes()
+    let takeovers = TakeoverWatch(of: broker)
     await withTaskGroup(of: Void.self) { group in
+      for name in broker.policies.replicatedNamespaces() where takeovers.claim(name) {
+        group.addTask { await takeovers.follow(name) }
+      }
       for region in newPeers(of: broker) { group.addTask { await self.follow(region, broker) } }
       for await event in events {
         switch event {
@@ -65,6 +69,7 @@ final class HomeExchange: Sendable {
         case .cluster, .topicPolicies, .partitionedTopic: continue
         }
         if case .namespace(let name) = event { awaitedPeer(of: name, among: broker.resolver.destinations(of: name)) }
+        if case .namespace(let name) = event, takeovers.claim(name) { group.addTask { await takeovers.follow(name) } }
         // A failover changes every namespace, so each change must not read all of them.
         if case .namespace(let name) = event, followsDestinations(of: name, broker) { continue }
         for region in newPeers(of: broker) { group.addTask { await self.follow(region, broker) } }

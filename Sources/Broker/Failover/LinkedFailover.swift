@@ -40,6 +40,10 @@ package struct LinkedFailover: Sendable {
       return present.home > decision.basedOn ? present : try await settle(decision.home, of: namespace)
     }
 
+    func series(_ call: SeriesCall, in namespace: NamespaceName) async throws -> SeriesAnswer {
+      try await LinkedRegion(region: region, replication: broker.replication).series(call, in: namespace)
+    }
+
     func discardHeld(of namespace: NamespaceName) async throws -> FailoverState {
       throw BrokerError(.unsupported, "Held messages cannot be discarded over a link")
     }

@@ -199,6 +199,34 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     }
   }
 
+  // MARK: Shared message IDs
+
+  package func series(_ call: SeriesCall, in namespace: NamespaceName) async throws -> SeriesAnswer {
+    var answer = SeriesAnswer()
+    switch call {
+    case .enrol(let attempt, let regions):
+      try await broker.policies.enrol(namespace, inSeries: attempt, regions: regions)
+    case .standing(let attempt):
+      answer.mark = try await broker.policies.policies(for: namespace).seriesMark(inSeries: attempt, region: local)
+    case .list(let after): answer.listing = try await broker.refill.refillTopics(in: namespace, after: after)
+    case .work(let job, let topics, let epoch):
+      guard topics.count <= SeriesCall.maximumTopics,
+        topics.allSatisfy({ $0.namespace == namespace && $0.isPersistent })
+      else {
+        throw BrokerError.badRequest(
+          "Invalid topics: expected at most \(SeriesCall.maximumTopics) persistent ones of namespace \(namespace)")
+      }
+      var all = FailoverPart()
+      for part in try await parts(of: .series(job: job, topics: topics, epoch: epoch), in: namespace) { all.add(part) }
+      (answer.results, answer.problem) = (all.series ?? [], all.pending.min())
+      // The lookup assigns an owner.
+      for name in Set(topics).subtracting(all.covered).sorted() {
+        _ = try await broker.ownership?.remoteOwner(of: name)
+      }
+    }
+    return answer
+  }
+
   // MARK: Divergence
 
   /// In the region that took over. A topic without a cut had nothing from the lost region.

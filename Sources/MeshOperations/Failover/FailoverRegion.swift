@@ -97,6 +97,12 @@ extension RegionClient: FailoverSite {
     try await postIfKnown(AdminPath.failover(namespace, "watermarks"), topics) ?? []
   }
 
+  package func series(_ call: SeriesCall, in namespace: NamespaceName) async throws -> SeriesAnswer {
+    let answer: SeriesAnswer? = try await postIfKnown(AdminPath.failover(namespace, "series"), call)
+    guard let answer else { throw MeshError("it does not support shared message IDs: upgrade its brokers") }
+    return answer
+  }
+
   /// Nil if the region's release has no such route.
   private func postIfKnown<Value: Decodable>(_ path: String, _ request: some Encodable) async throws -> Value? {
     let body: [UInt8] = try PolicyJSON.encode(request)

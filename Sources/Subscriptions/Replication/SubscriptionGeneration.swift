@@ -1,3 +1,5 @@
+import TopicLog
+
 /// Tells the history of a subscription before a reset or a deletion from the history after it.
 package struct SubscriptionGeneration: Hashable, Sendable {
   /// How another region's generation relates to this one.
@@ -18,11 +20,11 @@ package struct SubscriptionGeneration: Hashable, Sendable {
   static let validTimes: ClosedRange<Int64> = 0...1 << 60
 
   /// 0, or the time of the last reset. It always exceeds the epoch that it replaces, whatever the clocks say.
-  var epoch: Int64
+  package internal(set) var epoch: Int64
   /// When the start was chosen; 0 for a subscription that existed before it was replicated.
-  var startedAtMs: Int64
+  package internal(set) var startedAtMs: Int64
   /// Where the start was chosen.
-  var region: String
+  package internal(set) var region: String
   /// Whether the epoch comes from a reset, and not from a creation after a deletion.
   var isReset: Bool = false
 
@@ -62,6 +64,12 @@ extension SubscriptionGeneration {
     (coded.epoch, coded.startedAtMs, coded.region) = (epoch, startedAtMs, region)
     coded.isReset = isReset
     return coded
+  }
+
+  /// Nil if the record is damaged.
+  package init?(savedIn saved: CursorReplication) {
+    guard let decoded = try? Self(CodedRecord(serializedBytes: saved.record).generation) else { return nil }
+    self = decoded
   }
 
   init(_ coded: CodedGeneration) throws(InvalidReport) {

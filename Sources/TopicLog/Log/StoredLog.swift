@@ -24,6 +24,7 @@ public struct StoredLog: Sendable {
     package var attachment: [UInt8]?
     private let state: CursorState
 
+    package var replication: CursorReplication? { state.replication }
     package var markDelete: Position { state.markDelete }
     package var acknowledgements: AcknowledgementList { AcknowledgementList(state) }
 

@@ -47,16 +47,8 @@ extension Topic {
     -> (entries: [DivergentEntry], next: Position?)
   {
     let (reading, published) = await perform { topic in
-      let (log, promise) = (topic.log, topic.eventLoop.makePromise(of: JudgedEntries.self))
       let start = Position(ledgerID: position.ledgerID, entryID: min(position.entryID, .max - 1) + 1)
-      if position < log.lastConfirmed, let first = log.firstPosition(atOrAfter: start) {
-        log.read(from: first, maxEntries: 1000, maxBytes: 1 << 20) {
-          promise.completeWith($0.map { JudgedEntries($0, in: topic) }.mapError { $0 as any Error })
-        }
-      } else {
-        promise.succeed(JudgedEntries([], in: topic))
-      }
-      return (promise.futureResult, topic.localCounters.messages)
+      return (JudgedEntries.read(from: start, in: topic), topic.localCounters.messages)
     }
     let batch = try await reading.get()
     var found: [DivergentEntry] = []

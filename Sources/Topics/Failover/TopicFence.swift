@@ -110,7 +110,9 @@ final class TopicFence: @unchecked Sendable {
       // Its producers went on in the active region from lower sequence IDs, and would lose messages after a failback.
       topic.writer.forgetSequenceIDs()
     }
-    let cuts = home.region == local ? topic.watermarks.filter { lost.contains($0.key.region) } : [:]
+    // Shared message IDs also depend on what the survivors had not sent.
+    let cutsAll: Bool = home.series != nil && home.takeover != nil
+    let cuts = home.region == local ? topic.watermarks.filter { cutsAll || lost.contains($0.key.region) } : [:]
     EpochEntry.write(home, cuts: cuts, into: &topic.progressCursor.properties)
     // In the same turn as the cuts: exactly the messages that they leave out get new IDs.
     topic.progressCursor.properties[.inheritedLedger, .inheritedEntry] = sharesIDs(topic) ? topic.writer.position : nil

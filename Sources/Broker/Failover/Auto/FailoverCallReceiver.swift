@@ -5,7 +5,7 @@ import Failover
 import FoundationEssentials
 import LinkWire
 
-/// Answers a ``LinkedRegion``. Only the regions that vote on a namespace may ask.
+/// Answers a ``LinkedRegion``. Only the regions that vote on a namespace may ask, but any of its regions may compare topics.
 struct FailoverCallReceiver: Sendable {
   private static let maximumBytes: Int = 1 << 20
 
@@ -16,17 +16,26 @@ struct FailoverCallReceiver: Sendable {
       throw BrokerError.badRequest("Invalid failover call: expected a namespace name and at most 1 MiB")
     }
     try broker.linkAdmission.requireReplicator(sender, into: namespace)
-    guard let mandate = broker.context.votes.vote(of: namespace)?.mandate, mandate.needsLease,
-      mandate.policy.regions.contains(sender.region)
-    else {
-      throw BrokerError(.notAllowed, "Namespace \(namespace) has no automatic failover with region \(sender.region)")
-    }
     let call: FailoverCall = try PolicyJSON.decode(FailoverCall.self, from: Array(message.body), what: "failover call")
+    try requirePermission(for: call, in: namespace, from: sender)
     func encode(_ value: some Codable) throws -> Data { Data(try PolicyJSON.encode(value)) }
     var reply: LinkFailover = LinkFailover()
     reply.namespace = message.namespace
     reply.body = try encode(await carryOut(call, in: namespace, for: sender.region))
     return reply
+  }
+
+  private func requirePermission(for call: FailoverCall, in namespace: NamespaceName, from sender: LinkSender) throws {
+    if case .series = call {
+      guard !broker.resolver.destinations(of: namespace).contains(sender.region) else { return }
+      throw BrokerError(.notAllowed, "Namespace \(namespace) is not replicated to region \(sender.region)")
+    }
+    guard sender.relayedFor == nil else { throw BrokerError(.notAllowed, "A voter's calls need a direct link") }
+    guard let mandate = broker.context.votes.vote(of: namespace)?.mandate, mandate.needsLease,
+      mandate.policy.regions.contains(sender.region)
+    else {
+      throw BrokerError(.notAllowed, "Namespace \(namespace) has no automatic failover with region \(sender.region)")
+    }
   }
 
   private func carryOut(_ call: FailoverCall, in namespace: NamespaceName, for region: String) async throws
@@ -54,6 +63,7 @@ struct FailoverCallReceiver: Sendable {
       (order.region, order.isDrained) = (region, isDrained)
       return try await broker.autoFailover.obey(order, in: namespace)
     case .watermarks(let topics): return try await broker.failover.savedWatermarks(of: topics, in: namespace)
+    case .series(let call): return try await broker.failover.series(call, in: namespace)
     case .collectionState: return try await broker.refill.refillState(of: namespace, to: region)
     case .collect(let order):
       guard order.purpose == .failover, order.region == region, order.inherited == nil, !order.holdsProducers,

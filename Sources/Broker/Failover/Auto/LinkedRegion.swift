@@ -15,6 +15,8 @@ enum FailoverCall: Codable, Sendable {
   /// The target must be the sender. Release 0.3.0 cannot decode this call.
   case handOver(target: String, isDrained: Bool)
   case watermarks(topics: [TopicName])
+  /// The only call that needs no voters, and may pass through relays. Release 0.3.0 cannot decode it.
+  case series(call: SeriesCall)
   /// The steps of a collection, whose target is the sender.
   case collectionState
   case collect(order: RefillOrder)
@@ -61,6 +63,10 @@ struct LinkedRegion: TakeoverSite, RefillSite {
     try await ask(.watermarks(topics: topics), namespace)
   }
 
+  func series(_ call: SeriesCall, in namespace: NamespaceName) async throws -> SeriesAnswer {
+    try await ask(.series(call: call), namespace)
+  }
+
   func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
     try await ask(.collectionState, namespace)
   }
@@ -94,7 +100,12 @@ struct LinkedRegion: TakeoverSite, RefillSite {
     guard let messenger = replication.messenger else { throw BrokerError.notReady("This broker has no links") }
     var request: LinkFailover = LinkFailover()
     (request.namespace, request.body) = (namespace.description, Data(try PolicyJSON.encode(call)))
-    let reply: LinkFailover = try await messenger.request(request, to: region)
+    let reply: LinkFailover
+    if case .series = call {
+      reply = try await messenger.route(request, to: region)
+    } else {
+      reply = try await messenger.request(request, to: region)
+    }
     return try PolicyJSON.decode(Value.self, from: Array(reply.body), what: "answer of \(region)")
   }
 }
