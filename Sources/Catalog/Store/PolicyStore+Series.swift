@@ -1,4 +1,4 @@
-import Logging
+import Telemetry
 
 extension PolicyStore {
   /// Enrols this region in a series that is about to start. A repeated call does not remove a mark.
