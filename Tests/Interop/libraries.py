@@ -45,7 +45,8 @@ EXPECTED_ERRORS = {"go": ("ack:",), "rust": ("receipt:", "send:")}
 
 
 class LibraryApplication:
-    def __init__(self, language, directory, setup, topic):
+    def __init__(self, language, directory, setup, topic, mode=None):
+        self._mode = mode or ("avro" if language == "go" else "plain")
         self.language, self._name = language, topic.rpartition("/")[2]
         self._log, self._stop = directory / f"{self._name}.log", directory / f"{self._name}.stop"
         self._events, self.service_url = collections.defaultdict(list), None
@@ -138,4 +139,4 @@ class LibraryApplication:
         if self.language == "rust":
             (directory / "hosts").write_text(f"127.0.0.1 {SHARED_NAME}\n")
             variables |= {"LD_PRELOAD": NSS_WRAPPER, "NSS_WRAPPER_HOSTS": directory / "hosts"}
-        return [program, variables.pop("URL"), topic, "avro" if self.language == "go" else "plain"], variables
+        return [program, variables.pop("URL"), topic, self._mode], variables

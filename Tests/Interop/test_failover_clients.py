@@ -15,6 +15,7 @@ import requests
 import wire
 from guarded import bearer
 from meridian import Region, eventually, quiet
+from printed_java import java_command
 from processes import Cluster, run
 from sites import Sites
 from verification import verify
@@ -65,9 +66,7 @@ class Applications(contextlib.ExitStack):
         if not HAS_JAVA:
             return
         if not self.jvm:
-            source = pathlib.Path(__file__).with_name("MovingClients.java")
-            options = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", os.environ["PULSAR_HOME"] + "/lib/*"]
-            command = ["java", *options, source, self.token or "none", self.ca or ""]
+            command = [*java_command("MovingClients.java", None, {}), self.token or "none", self.ca or ""]
             self.jvm = self.enter_context(
                 subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
             )

@@ -174,15 +174,8 @@ extension ClientSession {
 
   /// Applies the failover state of a namespace to the open producers and consumers.
   func failoverChanged(in changed: NamespaceName) {
-    let home: NamespaceHome = broker.resolver.home(of: changed)
-    if home.series != nil, home.region == broker.initialConfiguration.clusterName,
-      topicUses.contains(where: { $0.topic.namespace == changed })
-    {
-      // A producer can stay connected while its region starts a series.
-      failoverViews[changed, default: FailoverView()].ids = ClientMessageIDs(epoch: Int64(home.idEpoch))
-    }
     var released: BrokerAddress?
-    if home.region == nil {
+    if broker.resolver.home(of: changed).region == nil {
       released = failoverViews[changed]?.activeAddress
       failoverViews[changed]?.activeAddress = nil
     } else if let view = failoverViews[changed], !view.standbys.isSubset(of: broker.resolver.destinations(of: changed))

@@ -78,6 +78,18 @@ private final class Bench {
 }
 
 @Suite(.oneCore) struct ReceiptGateTests {
+  @Test func theFirstWaitingMessageIsKnownToEachOwner() {
+    let bench = Bench()
+    #expect(bench.gate.firstWaiting == nil)
+    #expect(bench.store() + bench.resend(0) + bench.store() + bench.store() == "")
+    #expect(bench.gate.firstWaiting == at(0))
+    #expect(bench.report("eu", 0) == "++" && bench.gate.firstWaiting == at(1))
+    let next = bench.reloaded()
+    #expect(next.gate.firstWaiting == at(1))
+    next.report("eu", 2)
+    #expect(next.gate.firstWaiting == nil)
+  }
+
   @Test func aNewTopicHoldsItsFirstReceiptUntilEnoughRegionsStoreIt() {
     let bench = Bench(regions: 3, remotes: ["eu", "ap"])
     #expect(bench.store() + bench.store() == "")
