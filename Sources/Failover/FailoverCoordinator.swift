@@ -17,6 +17,10 @@ package struct FailoverCoordinator: Sendable {
     package var acceptsLoss: Bool = false
     /// With automatic failover: whether to turn elections off instead of asking the voters.
     package var overrules: Bool = false
+    /// Nil keeps the stored choice.
+    package var messageIDs: MessageIDChoice?
+    /// How long the regions may be compared for a series of message IDs before clients are stopped; nil for no limit.
+    package var comparisonTimeLimit: Duration?
 
     package init() {}
   }
@@ -36,6 +40,8 @@ package struct FailoverCoordinator: Sendable {
     package var uncollected: [String] = []
     /// The standbys that may have released transactions which the target of a forced failover voids.
     package var missedSurvivors: [String] = []
+    /// What ``FailoverCoordinator/run(to:_:)`` did. Without a new epoch, `renumbered` is about the next failover.
+    package var messageIDs: MessageIDOutlook = .renumbered(.notChosen)
   }
 
   /// How long a step of a planned failover may take, and the collection of a forced one. A step gets that time again
@@ -75,13 +81,24 @@ package struct FailoverCoordinator: Sendable {
       }
       survey = await self.survey()
     }
-    let course = try FailoverCourse(namespace, to: target, options, survey: survey, regions: Set(sites.keys))
+    // A command that is refused must not have prepared anything.
+    _ = try FailoverCourse(namespace, to: target, options, survey: survey, regions: Set(sites.keys))
+    var planner = MessageIDPlanner(driver, to: target, options, survey: survey)
+    let ids: MessageIDPlan = try await planner.prepare()
+    let course = try FailoverCourse(
+      namespace, to: target, options, survey: planner.survey, regions: Set(sites.keys), ids: ids)
     return try await driver.run(course).outcome
+  }
+
+  /// What ``run(to:_:)`` would do about message IDs. Changes nothing.
+  package func messageIDPlan(to target: String, _ options: Options, survey: FailoverSurvey) async -> MessageIDPlan {
+    var planner = MessageIDPlanner(driver, to: target, options, survey: survey)
+    return await planner.preview()
   }
 
   /// One attempt at the failover that follows an election. Returns the activation, which the caller stores.
   /// - Parameters:
-  ///   - options: only `holds`, `acceptsLoss` and `address` apply.
+  ///   - options: only `holds`, `acceptsLoss`, `address` and `messageIDs` apply.
   ///   - sources: the regions that are known to have stored the winner's term.
   package static func takeOver(
     _ namespace: NamespaceName, _ plan: TakeoverPlan, _ options: Options, own: any TakeoverSite,

@@ -95,6 +95,10 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var auto: AutoFailoverState?
   /// True if the region runs transaction coordinators.
   package var hasTransactions: Bool?
+  /// Why the region cannot continue the series of `home`; nil if it can, or if there is none.
+  package var seriesMark: SeriesMark?
+  /// The other voters whose release has no shared message IDs; nil if the region's own has none.
+  package var votersWithoutSeries: [String]?
 
   package init(namespace: String, region: String, home: NamespaceHome, address: BrokerAddress, destinations: [String]) {
     (self.namespace, self.region, self.home) = (namespace, region, home)

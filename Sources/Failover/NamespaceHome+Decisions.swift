@@ -5,7 +5,32 @@ extension NamespaceHome {
   /// Starts a failover, or keeps the one to `target` that is in progress.
   package func beginning(to target: String, nowMs: Int64) -> NamespaceHome {
     guard transition?.to != target else { return self }
-    return revised { $0.transition = Transition(to: target, step: .draining, sinceMs: nowMs) }
+    return revised {
+      $0.transition = Transition(to: target, step: .draining, sinceMs: nowMs)
+      $0.sharedIDs?.change = nil
+    }
+  }
+
+  /// Replaces what the failover in progress does to the series. The region that could finish it must store this first.
+  package func planning(_ change: SharedMessageIDs.Change?) -> NamespaceHome {
+    let claim: Int? = change.map { $0.series?.firstEpoch ?? epoch + 1 }
+    guard let sharedIDs, sharedIDs.change != change || sharedIDs.claimedEpoch != claim else { return self }
+    return revised {
+      $0.sharedIDs?.change = change
+      $0.sharedIDs?.claimedEpoch = claim
+    }
+  }
+
+  /// Changes the choice within the epoch, which is possible only without a series.
+  package func choosing(_ choice: MessageIDChoice?) -> NamespaceHome {
+    guard let choice, choice != messageIDs, series == nil else { return self }
+    return revised { $0.sharedIDs = choice == .shared ? SharedMessageIDs() : nil }
+  }
+
+  /// Records why the next failover renumbers, unless the choice is `local`.
+  func noting(_ setback: RenumberingReason?) -> NamespaceHome {
+    guard let setback = setback?.inRetrospect, let sharedIDs, sharedIDs.setback != setback else { return self }
+    return revised { $0.sharedIDs?.setback = setback }
   }
 
   /// Keeps the revision, so that a concurrent cancellation wins.
@@ -15,7 +40,9 @@ extension NamespaceHome {
     return next
   }
 
-  package func cancelling() -> NamespaceHome { transition == nil ? self : revised { $0.transition = nil } }
+  package func cancelling() -> NamespaceHome {
+    transition == nil ? self : planning(nil).revised { $0.transition = nil }
+  }
 
   package func endingHold(_ outcome: LateMessages) -> NamespaceHome {
     heldRegions.isEmpty ? self : revised { $0.takeover?.lateMessages = outcome }
@@ -29,7 +56,7 @@ extension NamespaceHome {
   package func activating(
     _ target: String, at address: BrokerAddress, lost: Set<String> = [], holds: Bool = false, nowMs: Int64
   ) -> NamespaceHome {
-    var next = nextEpoch(unreachable: lost, nowMs: nowMs)
+    var next = nextEpoch(unreachable: lost, nowMs: nowMs, because: "two regions claimed to be active")
     (next.region, next.address) = (target, address)
     if !lost.isEmpty {
       let holds = holds || !lost.isDisjoint(with: heldRegions)
@@ -41,7 +68,7 @@ extension NamespaceHome {
   /// Makes all regions active.
   package func releasing(unreachable: Set<String> = [], nowMs: Int64) -> NamespaceHome {
     if region == nil, !mayHaveEnded(in: unreachable) { return cancelling() }
-    var next = nextEpoch(unreachable: unreachable, nowMs: nowMs)
+    var next = nextEpoch(unreachable: unreachable, nowMs: nowMs, because: "the namespace was released")
     next.epoch = min(next.epoch, epoch - idEpoch + Self.lastEpoch)
     return next
   }
@@ -51,9 +78,12 @@ extension NamespaceHome {
     transition.map { unreachable.contains($0.to) } ?? false
   }
 
-  private func nextEpoch(unreachable: Set<String>, nowMs: Int64) -> NamespaceHome {
+  /// It has no series: only ``SeriesRules`` carries one into another epoch.
+  private func nextEpoch(unreachable: Set<String>, nowMs: Int64, because cause: String) -> NamespaceHome {
     var next = NamespaceHome()
-    next.epoch = epoch + (mayHaveEnded(in: unreachable) ? 2 : 1)
+    next.epoch = (mayHaveEnded(in: unreachable) ? claimedEpoch : epoch) + 1
+    next.sharedIDs = sharedIDs(after: cause)
+    if next.epoch > epoch + 2 { next.sharedIDs?.skippedEpochs = next.epoch - epoch - 2 }
     (next.previous, next.sinceMs) = (region, nowMs)
     return next
   }
@@ -73,6 +103,9 @@ extension NamespaceHome {
       "epoch \(epoch)", "active in \(region ?? "all regions")",
       transition.map { "failing over to \($0.to) (\($0.step.rawValue))" },
       takeover.map { "forced from \($0.regions.joined(separator: ", ")) (\($0.lateMessages.rawValue))" },
+      series.map { "shared message IDs since epoch \($0.firstEpoch)\(awaitsConfirmation ? " (unconfirmed)" : "")" },
+      nextSeries.map { "shared message IDs planned from epoch \($0.firstEpoch)" },
+      sharedIDs?.setback.map { "failovers renumber because \($0.text)" },
     ]
     return parts.compactMap { $0 }.joined(separator: ", ")
   }

@@ -52,6 +52,8 @@ struct PlannedMove: Sendable {
   private func coordinate(_ address: BrokerAddress?) async throws {
     var (coordinator, options): (FailoverCoordinator, FailoverCoordinator.Options) = (coordinator, .init())
     options.address = address
+    // Only a failback leaves a region that can go on serving meanwhile.
+    options.comparisonTimeLimit = kind == .failback ? .seconds(10) : .zero
     coordinator.onEvent = { if $0 == .activating { try await recheck() } }
     // The applications of a site that stops or is cut off may not be able to follow.
     if kind == .migration || kind == .failback { await announceClients() }

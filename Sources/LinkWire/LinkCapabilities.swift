@@ -26,9 +26,11 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let routedLookups: LinkCapabilities = LinkCapabilities(rawValue: 1 << 55)
   /// A transaction may get more messages after a drained failover. It is announced only with ``transactions``.
   package static let resumedTransactions: LinkCapabilities = LinkCapabilities(rawValue: 1 << 56)
+  /// Failover records keep their series of message IDs, also in votes.
+  package static let sharedMessageIDs: LinkCapabilities = LinkCapabilities(rawValue: 1 << 54)
   /// The extensions of streams that every broker of this release accepts.
   package static let streams: LinkCapabilities = [
-    .runs, .compression, .canary, .compactedViews, .finalWatermarks, .routedLookups, .epochStarts,
+    .runs, .compression, .canary, .compactedViews, .finalWatermarks, .routedLookups, .epochStarts, .sharedMessageIDs,
   ]
 
   /// As in `MeridianPeer.capabilities`.

@@ -37,7 +37,7 @@ package struct LinkedFailover: Sendable {
 
     func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
       let present = try await state(of: namespace)
-      return present.home > decision.basedOn ? present : try await settle(decision.home, of: namespace)
+      return present.home.supersedes(decision.basedOn) ? present : try await settle(decision.home, of: namespace)
     }
 
     func series(_ call: SeriesCall, in namespace: NamespaceName) async throws -> SeriesAnswer {

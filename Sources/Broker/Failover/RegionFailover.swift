@@ -348,7 +348,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     while let vote = broker.context.votes.vote(of: namespace), !vote.mandate.isDisabled {
       try next.validate()
       let present: NamespaceHome = try await storedHome(of: namespace)
-      guard next > present, present <= base ?? present else { return present }
+      guard next > present, !present.supersedes(base ?? present) else { return present }
       let rules: HomeRules = HomeRules(of: namespace, in: local, vote: vote)
       if let refusal = rules.refusal(of: next, over: present, asksVoters: asksVoters) {
         throw PolicyError(.preconditionFailed, "Cannot change the failover state: \(refusal)")
@@ -405,6 +405,13 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.replication.messenger) }
     state.pending = pending
     state.epochsLeft = home.epochsLeft
+    if home.series != nil { state.seriesMark = broker.policies.cachedPolicies(for: namespace)?.seriesMark(in: local) }
+    state.votersWithoutSeries = (broker.context.votes.vote(of: namespace)?.mandate.policy.voters ?? []).filter {
+      guard $0 != local, case .meridian(let capabilities)? = broker.replication.messenger?.peer($0) else {
+        return false
+      }
+      return !capabilities.contains(.sharedMessageIDs)
+    }
     if broker.initialConfiguration.publicAddress != nil { state.isAddressPublic = true }
     if broker.initialConfiguration.publicAddress != nil { state.routesProxiedClients = true }
     if broker.transactions.isEnabled { state.hasTransactions = true }

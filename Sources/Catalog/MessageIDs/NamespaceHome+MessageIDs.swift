@@ -36,6 +36,15 @@ extension NamespaceHome {
   /// Whether the records differ at most in what was found out about the series without a decision.
   package func isSameDecision(as other: NamespaceHome) -> Bool { withoutFindings == other.withoutFindings }
 
+  /// Whether a region with this record has stored `sent`. An earlier release drops all about message IDs, and a marked
+  /// target drops the series.
+  package func isCopy(of sent: NamespaceHome) -> Bool {
+    var expected: NamespaceHome = sent
+    if sharedIDs == nil { expected.sharedIDs = nil }
+    if series == nil { expected.sharedIDs?.series = nil }
+    return isSameDecision(as: expected)
+  }
+
   /// Whether this record rules out a decision that is based on `base`.
   package func supersedes(_ base: NamespaceHome) -> Bool { self > base && !isSameDecision(as: base) }
 
@@ -69,7 +78,6 @@ extension NamespaceHome {
     var plain: NamespaceHome = self
     plain.sharedIDs?.isConfirmed = nil
     plain.sharedIDs?.setback = nil
-    plain.sharedIDs?.change?.isVerified = false
     return plain
   }
 }

@@ -31,12 +31,21 @@ package struct RenumberingReason: Codable, Hashable, Sendable, Error {
   package let kind: Kind
   /// A clause that can follow "because".
   package let text: String
+  /// What to do about a mark, as an imperative clause.
+  private var advice: String?
+
+  var texts: [String] { [kind.rawValue, text, advice ?? ""] }
 
   /// Shortens a long text, because voters send the record often.
   package init(_ kind: Kind, _ text: String) {
     self.kind = kind
     let isLong: Bool = text.utf8.count > Self.maximumBytes
     self.text = isLong ? String(decoding: text.utf8.prefix(Self.maximumBytes - 6), as: UTF8.self) + "..." : text
+  }
+
+  package init(_ mark: SeriesMark) {
+    self.init(mark.reason == .unreplicatedSubscription ? .unreplicatedSubscription : .marked, mark.description)
+    advice = mark.remedy
   }
 
   /// A sentence that says how to make later failovers keep the IDs.
@@ -46,7 +55,7 @@ package struct RenumberingReason: Codable, Hashable, Sendable, Error {
       "`meridian failover run \(namespace) --to \(region) --message-ids shared`, which renumbers once."
     switch kind {
     case .notChosen, .noSeries, .leftBehind, .exhausted: return "Run \(start)"
-    case .marked: return "Remove the cause, and run \(start)"
+    case .marked: return advice.map { "First \($0). Then run \(start)" } ?? "Run \(start)"
     case .unconfirmed: return "Wait until all regions are back. The brokers then check this by themselves."
     case .unknownEpoch, .unchecked: return "When all regions answer and have caught up, run \(start)"
     case .fewEpochs: return "Run `meridian failover reset-epochs \(namespace)`, and then \(start)"

@@ -39,6 +39,7 @@ package struct SeriesEnrolment: Codable, Hashable, Sendable {
   /// The enrolment to store with a change of the namespace's record; nil once its series has ended or has failed to start.
   func following(_ old: NamespacePolicies, to new: NamespacePolicies, in local: String) -> SeriesEnrolment? {
     if let home = new.home, home.epoch > epoch, home.series?.id != series { return nil }
+    if old.home?.messageIDs == .shared, new.home?.messageIDs == .local { return nil }
     var next: SeriesEnrolment = self
     next.mark = mark ?? reason(changing: old, to: new, in: local).map { SeriesMark($0, region: local) }
     return next

@@ -8,6 +8,8 @@ package struct SharedMessageIDs: Codable, Hashable, Sendable {
     package let series: MessageIDSeries?
     /// Whether the regions still had the same messages after the drain.
     package var isVerified: Bool = false
+    /// Why they did not.
+    package var obstacle: RenumberingReason?
 
     package init(to series: MessageIDSeries?) { self.series = series }
   }
@@ -27,16 +29,18 @@ package struct SharedMessageIDs: Codable, Hashable, Sendable {
 
   package init() {}
 
-  /// Orders records that are otherwise equal. A setback prevails over a confirmation or a verification.
+  /// Orders records that are otherwise equal. Any finding prevails over none, and a bad one over a good one.
   var details: [String] {
-    let progress: [Bool] = [setback != nil, isConfirmed == true, change?.isVerified == true, change != nil]
+    let progress: [Bool] = [setback != nil, change?.obstacle != nil, change?.isVerified == true, isConfirmed == true]
     let numbers: [Int?] = [claimedEpoch, skippedEpochs]
     let both: [MessageIDSeries?] = [series, change?.series]
     var texts: [String] = progress.map { $0 ? "1" : "0" }
     texts += numbers.map { "\($0 ?? -1)" }
     texts += both.map { $0.map { "\($0.id) \($0.firstEpoch) \($0.firstRegion) \($0.hasLocalHistory)" } ?? "" }
-    return texts + [setback?.kind.rawValue ?? "", setback?.text ?? ""]
+    return texts + [change == nil ? "0" : "1"] + reasons.flatMap(\.texts)
   }
+
+  private var reasons: [RenumberingReason] { [setback, change?.obstacle].compactMap { $0 } }
 
   /// The rule that it breaks as a part of `home`, whose epoch is in range; nil for none.
   func fault(in home: NamespaceHome) -> String? {
@@ -58,7 +62,8 @@ package struct SharedMessageIDs: Codable, Hashable, Sendable {
     guard series.map({ NamespaceName.isValidPart($0.firstRegion) }) ?? true else {
       return "the first region of the series has an invalid name"
     }
-    return setback?.text.utf8.count ?? 0 > RenumberingReason.maximumBytes ? "the reason is too long" : nil
+    let isLong: Bool = reasons.flatMap(\.texts).contains { $0.utf8.count > RenumberingReason.maximumBytes }
+    return isLong ? "a reason is too long" : nil
   }
 }
 

@@ -25,6 +25,13 @@ extension PolicyStore {
       isChanged = present < next && !present.supersedes(base ?? present)
       guard isChanged else { return }
       policies.home = (isCopy ? next.copied(into: localCluster, over: present) : next).keepingSeries(of: present)
+      // In the same write as the activation, so that no mark can come between the check and the new epoch.
+      if next.region == localCluster, (next.epoch, next.sinceMs) != (present.epoch, present.sinceMs),
+        let mark = policies.seriesMark(in: localCluster)
+      {
+        policies.home?.sharedIDs?.series = nil
+        policies.home?.sharedIDs?.setback = RenumberingReason(mark)
+      }
       if let home = policies.home, home.region == localCluster {
         // A region that copies its own activation has lost its data.
         let known: EpochTrail.Entry? = isCopy ? .forced : entry?.checked(for: home, policies.replicationQuorum)

@@ -34,6 +34,8 @@ package struct AutoFailoverOrder: Codable, Hashable, Sendable {
   package var holds: Bool?
   /// For `prepare`: where clients reach the target.
   package var address: BrokerAddress?
+  /// For `prepare`: nil keeps the stored choice.
+  package var messageIds: MessageIDChoice?
 
   package init(_ action: Action) { self.action = action }
 }

@@ -53,6 +53,7 @@ struct HandoverPlan: Sendable {
   var preparation: FailoverStepAction {
     var order = AutoFailoverOrder(.prepare)
     (order.holds, order.acceptsLoss, order.address) = (options.holds, options.acceptsLoss, options.address)
+    order.messageIds = options.messageIDs
     return .order(order, to: target)
   }
 
@@ -92,6 +93,13 @@ struct HandoverPlan: Sendable {
   func requireHold(in home: NamespaceHome) throws(FailoverError) {
     guard moves, options.holds, home.takeover?.lateMessages == .deliver else { return }
     throw FailoverError(.refused, "the voters have already made \(target) active, so late messages are not held")
+  }
+
+  /// Throws if the target has activated itself before it got the command's choice.
+  func requireChoice(in home: NamespaceHome) throws(FailoverError) {
+    guard let choice = options.messageIDs, choice != home.messageIDs else { return }
+    throw FailoverError(
+      .refused, "the voters have already made \(target) active: repeat the command for \(choice.rawValue) message IDs")
   }
 
   /// Why `target` does not serve yet, according to its own state; nil if it does.

@@ -64,9 +64,33 @@ package struct TakeoverPlan: Sendable {
   /// Whether an acknowledged message can be in another region and not in the winner.
   package func needsCollection(lost: Set<String>) -> Bool { policy.witness == nil && !lost.isEmpty }
 
+  /// The change of series that a command has planned for this very handover.
+  private func ownChange(in home: NamespaceHome) -> SharedMessageIDs.Change? {
+    takeover.cause == .planned && takeover.abandoned == 0 && home.transition?.to == winner
+      ? home.sharedIDs?.change : nil
+  }
+
+  /// The holder changes its series without an election, and an earlier winner may have started one.
+  private func lastUsedEpoch(after home: NamespaceHome) -> Int {
+    let used: Int = max(home.epoch, lastUsedEpoch)
+    guard let claimed = home.sharedIDs?.claimedEpoch, ownChange(in: home) == nil else { return used }
+    return max(used, claimed + lastUsedEpoch - known.epoch)
+  }
+
+  /// - Parameter states: those of the winner and of the regions that have applied its term.
+  func outlook(after home: NamespaceHome, choice: MessageIDChoice?, _ states: [String: FailoverState])
+    -> MessageIDOutlook
+  {
+    let outlook: MessageIDOutlook = SeriesRules(home, choice: choice).outlook(in: winner, states: states)
+    guard let change = ownChange(in: home) else { return outlook }
+    if change.isVerified, let series = change.series { return .starts(series, because: outlook.reason ?? .notChosen) }
+    return .renumbered(
+      change.obstacle ?? RenumberingReason(.unchecked, "the comparison of the regions was interrupted"))
+  }
+
   /// Throws if the activation would need an epoch that message IDs have no room for.
   package func requireEpoch(after home: NamespaceHome, of namespace: NamespaceName) throws(FailoverError) {
-    guard home.epochsLeft <= max(0, lastUsedEpoch - home.epoch) else { return }
+    guard home.epochsLeft <= lastUsedEpoch(after: home) - home.epoch else { return }
     throw FailoverError(
       .refused,
       "namespace \(namespace) has used all of its failover epochs: run "
@@ -81,9 +105,13 @@ package struct TakeoverPlan: Sendable {
   {
     // The target of an interrupted failover cannot have activated itself without an election.
     var base: NamespaceHome = home.cancelling()
-    base.epoch = max(base.epoch, lastUsedEpoch)
+    base.epoch = lastUsedEpoch(after: home)
     // Only an operator ends a hold.
     let behind: Set<String> = lost.union(home.heldRegions).subtracting([winner])
-    return base.activating(winner, at: address, lost: behind, holds: holds, nowMs: nowMs)
+    var next: NamespaceHome = base.activating(winner, at: address, lost: behind, holds: holds, nowMs: nowMs)
+    // Only the last of the claimed epochs can have been used.
+    let skipped: Int = base.epoch - max(home.epoch, lastUsedEpoch)
+    if skipped > 1 { next.sharedIDs?.skippedEpochs = skipped - 1 }
+    return next
   }
 }

@@ -23,6 +23,9 @@ struct FailoverCourse: Sendable {
   let address: BrokerAddress
   /// The regions to drain, unless they are lost.
   let draining: Set<String>
+  let ids: MessageIDPlan
+  /// Whether the active region takes a new epoch only to start or end a series. That needs no election.
+  let isInPlace: Bool
   private(set) var steps: Set<FailoverStep> = []
   /// The regions that are left behind from the start.
   private(set) var lost: Set<String>
@@ -35,21 +38,35 @@ struct FailoverCourse: Sendable {
   private(set) var needsFreeze: Bool = false
 
   /// The course of a command. Throws if it is refused, before any client is stopped.
-  /// - Parameter regions: those that can be called.
+  /// - Parameters:
+  ///   - regions: those that can be called.
+  ///   - ids: nil if no series is to start, or to end in place.
   init(
     _ namespace: NamespaceName, to target: String, _ options: FailoverCoordinator.Options, survey: FailoverSurvey,
-    regions: Set<String>
+    regions: Set<String>, ids: MessageIDPlan? = nil
   ) throws {
     let state: FailoverState = try survey.check(to: target, isForced: options.isForced)
     let handover: HandoverPlan? = try HandoverPlan(namespace, to: target, options, survey: survey)
     (self.namespace, self.target, self.options, self.survey) = (namespace, target, options, survey)
-    kind = handover.map(Kind.voted) ?? .manual
+    let stays: Bool = survey.isSettled(in: target)
+    self.ids =
+      ids ?? MessageIDPlan(outlook: survey.messageIDOutlook(in: target, choice: options.messageIDs), takesEpoch: !stays)
+    isInPlace = stays && ids?.takesEpoch == true
+    kind = isInPlace ? .manual : handover.map(Kind.voted) ?? .manual
     home = survey.home
     address = options.address ?? (survey.home.region == target ? survey.home.address : nil) ?? state.address
     draining = regions
     lost = Set(survey.unreachable.keys)
     followers = Set(survey.states.keys)
-    if let handover { selectSteps(for: handover) } else { try selectManualSteps() }
+    if isInPlace {
+      try home.changingAddress(to: address).validate()
+      add([.reportDraining, .begin, .copy, .drain, .reportMovingSubscriptions, .moveSubscriptions, .verifySeries])
+      add([.reportActivating, .activate, .reportRedirecting, .announce])
+    } else if let handover {
+      selectSteps(for: handover)
+    } else {
+      try selectManualSteps()
+    }
   }
 
   /// The course of an election's winner.
@@ -67,6 +84,9 @@ struct FailoverCourse: Sendable {
     home = max(own.home, plan.known, others.home)
     address = options.address ?? own.address
     draining = [plan.from]
+    let states: [String: FailoverState] = others.states.merging([plan.winner: own]) { $1 }
+    ids = MessageIDPlan(outlook: plan.outlook(after: home, choice: options.messageIDs, states), takesEpoch: true)
+    isInPlace = false
     lost = plan.lost(fenced: fenced, hasDrained: drains)
     followers = fenced
     debtor = plan.debtor(fenced: fenced, held: home.heldRegions)
@@ -74,6 +94,11 @@ struct FailoverCourse: Sendable {
     add([.begin, .copy], if: drains || plan.needsCollection(lost: lost) && !fenced.isEmpty)
     add([.drain, .collect], if: drains)
     add([.collectBeforeDrain, .drainSurvivor, .activate])
+  }
+
+  /// What every region must know before the target may start a series, or end one in place.
+  var change: SharedMessageIDs.Change? {
+    isInPlace || ids.nextSeries != nil ? SharedMessageIDs.Change(to: ids.nextSeries) : nil
   }
 
   private mutating func selectManualSteps() throws {
@@ -88,7 +113,7 @@ struct FailoverCourse: Sendable {
       lost.formUnion(followers.subtracting([target]))
       add([.copy], if: needsFreeze)
     } else {
-      add([.begin, .drain, .reportMovingSubscriptions, .moveSubscriptions])
+      add([.begin, .drain, .reportMovingSubscriptions, .moveSubscriptions, .verifySeries])
       add([.copy, .collectBeforeDrain], if: home.epoch > 0 && !lost.isEmpty && survey.states.count > 1)
     }
     add([.sendSchemas, .reportDraining, .collect, .reportActivating, .activate, .reportRedirecting, .announce])
@@ -103,6 +128,7 @@ struct FailoverCourse: Sendable {
     add(
       [.sendSchemas, .reportDraining, .begin, .copy, .drain, .reportMovingSubscriptions, .moveSubscriptions],
       if: handover.drains)
+    add([.verifySeries, .recordSeries, .copySeries], if: handover.drains && ids.nextSeries != nil)
     add([.prepare, .reportActivating, .activate, .reportRedirecting])
   }
 

@@ -36,7 +36,10 @@ struct FailoverDriver: Sendable {
     case .order(let order, let region): return .answered(try await give(order, to: region))
     case .sendSchemas(let regions, let home):
       for region in regions { try await sendSchemas(from: region, before: home) }
-    case .decide(let decision, let region): try await decide(decision, in: region)
+    case .decide(let decision, let region):
+      let stored: NamespaceHome = try await decide(decision, in: region)
+      if decision.home.epoch > decision.basedOn.epoch, stored.series != decision.home.series { return .amended(stored) }
+    case .verify(let series, let home): return .verified(obstacle: await verify(series, under: home, course))
     case .copy(let decision, let regions):
       _ = await ask(regions, until: callDeadline) { try await $0.decide(decision, of: namespace) }
     case .collect(let origins, let survivors):
@@ -82,7 +85,8 @@ struct FailoverDriver: Sendable {
       missedSurvivors: survey.standbys(among: Set(home.takeover?.regions ?? []), before: home))
   }
 
-  private func decide(_ decision: FailoverDecision, in region: String) async throws {
+  @discardableResult
+  private func decide(_ decision: FailoverDecision, in region: String) async throws -> NamespaceHome {
     let state: FailoverState
     if isWinner {
       // The region is its own, so a failure does not mean that it is unreachable.
@@ -90,7 +94,8 @@ struct FailoverDriver: Sendable {
     } else {
       state = try await ask([region]) { try await $0.decide(decision, of: namespace) }.require(region)
     }
-    guard state.home == decision.home else { throw superseded(in: region) }
+    guard state.home.isCopy(of: decision.home) else { throw superseded(in: region) }
+    return state.home
   }
 
   // MARK: Data
@@ -134,6 +139,16 @@ struct FailoverDriver: Sendable {
     return try await collection.run(lost: origins)
   }
 
+  private func verify(_ series: MessageIDSeries, under home: NamespaceHome, _ course: FailoverCourse) async
+    -> RenumberingReason?
+  {
+    guard let prepared = course.ids.findings else {
+      return RenumberingReason(.unchecked, "the regions were not compared")
+    }
+    let comparison = SeriesComparison(namespace, target: course.target, home: home, sites: sites)
+    return SeriesRules.obstacle(to: series, after: await comparison.confirm(prepared, attempt: series.id))
+  }
+
   /// Calls each region until nothing is pending there. Returns the reasons of those that did not finish in time.
   /// - Parameter isRequired: whether to wait for `stepTimeout` without progress and then throw, instead of `patience`.
   func drain(_ regions: Set<String>, expecting home: NamespaceHome, isRequired: Bool, _ call: @escaping Call)
@@ -147,7 +162,7 @@ struct FailoverDriver: Sendable {
       var failures: [String: String] = answers.unreachable
       for (region, state) in answers.states.sorted(by: { $0.key < $1.key }) {
         // An interrupted attempt may have got one step further, and that step includes this one.
-        if state.home != home, state.home != home.movingSubscriptions() {
+        if !state.home.isCopy(of: home), !state.home.isCopy(of: home.movingSubscriptions()) {
           guard isWinner else { throw superseded(in: region) }
           failures[region] = "it has another failover record"
         }

@@ -20,6 +20,11 @@ enum FailoverStep: CaseIterable, Sendable {
   case moveSubscriptions
   /// A survivor that was active earlier sends its own backlog.
   case drainSurvivor
+  /// The regions must still be alike for a series of message IDs to start.
+  case verifySeries
+  /// The holder stores what becomes of the series, because the target activates itself.
+  case recordSeries
+  case copySeries
   case reportActivating
   case activate
   case awaitElection

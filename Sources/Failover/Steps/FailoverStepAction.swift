@@ -12,6 +12,8 @@ enum FailoverStepAction: Equatable, Sendable {
   case collect(origins: Set<String>, from: Set<String>)
   /// If it is required, it fails unless every region finishes.
   case drain(NamespaceHome, in: Set<String>, isRequired: Bool)
+  /// Compares the regions again. Never fails.
+  case verify(MessageIDSeries, under: NamespaceHome)
   /// Waits until the target serves. If it has to take over, it gets more time once it is elected.
   case awaitElection(takesOver: Bool, failingAs: FailoverError.Kind)
   /// Stores and announces a record that needs no drain.
@@ -28,6 +30,9 @@ enum FailoverStepEvent: Sendable {
   case answered(AutoFailoverAnswer)
   case collected(SurvivorCollection.Outcome)
   case drained(except: Set<String>)
+  case verified(obstacle: RenumberingReason?)
+  /// The target has stored its activation without the series, because it was marked in the meantime.
+  case amended(NamespaceHome)
   case elected(NamespaceHome)
   case announced(FailoverCoordinator.Outcome)
 }

@@ -12,6 +12,7 @@ struct FailoverSteps: Sendable {
   /// The record that the schemas were sent for.
   private var planned: NamespaceHome?
   private var lost: Set<String>
+  private var ids: MessageIDOutlook
   private var collection: SurvivorCollection.Outcome = .init()
   private var needsCollection: Bool = true
   /// For each drain that has run, the regions that did not finish it.
@@ -24,6 +25,7 @@ struct FailoverSteps: Sendable {
 
   init(_ course: FailoverCourse) {
     (self.course, home, lost) = (course, course.home, course.lost)
+    ids = course.ids.outlook
     remaining = FailoverStep.allCases.filter(course.steps.contains)
     outcome = FailoverCoordinator.Outcome(home: course.home, unconfirmed: [:])
     activation = FailoverDecision(course.home, basedOn: course.home)
@@ -48,11 +50,19 @@ struct FailoverSteps: Sendable {
       if let step { undrained[step] = slow }
       // Not after the second step: a forced failover accepts that consumers repeat what was not reported.
       if step == .drain { leaveBehind(slow) }
+    case .verified(let obstacle):
+      guard let obstacle else { break }
+      ids = .renumbered(obstacle)
+      // A new epoch would renumber for nothing.
+      if course.isInPlace { remaining = [.reportCancelling, .cancel, .announce] }
+    case .amended(let record): home = record
     case .elected(let record):
       try handover?.requireHold(in: record)
+      try handover?.requireChoice(in: record)
       home = record
     case .announced(let result):
       outcome = result
+      outcome.messageIDs = effect(of: result.home)
       outcome.uncollected = collection.problems
       guard !collection.isExhaustive else { break }
       outcome.missedSurvivors = course.survey.standbys(among: lost.union(course.survey.states.keys), before: home)
@@ -73,12 +83,12 @@ struct FailoverSteps: Sendable {
   private mutating func enter(_ step: FailoverStep, nowMs: Int64) throws(FailoverError) -> FailoverStepAction? {
     switch step {
     case .reportCancelling: return .report(.cancelling)
-    case .cancel:
-      let next: NamespaceHome = home.cancelling()
-      return .conclude(course.options.address.map(next.changingAddress) ?? next)
+    case .cancel: return cancel()
     case .prepare: return handover?.preparation
     case .sendSchemas:
-      let next: NamespaceHome = home.beginning(to: course.target, nowMs: nowMs)
+      var next: NamespaceHome = home.beginning(to: course.target, nowMs: nowMs).planning(course.change)
+      // An elected target decides by itself, and may not learn of the active region's mark or of a failed comparison.
+      if handover != nil, case .renumbered(let reason) = ids, reason != .notChosen { next = next.noting(reason) }
       planned = next
       return course.options.isForced ? nil : .sendSchemas(from: course.schemaSources, before: next)
     case .reportDraining: return .report(.draining)
@@ -91,6 +101,9 @@ struct FailoverSteps: Sendable {
       home = home.movingSubscriptions()
       return drain()
     case .drainSurvivor: return course.debtor.map { .drain(home, in: [$0], isRequired: false) }
+    case .verifySeries: return course.ids.nextSeries.map { .verify($0, under: home) }
+    case .recordSeries: return recordSeries()
+    case .copySeries: return .copy(decision(basedOn: home), to: [course.target])
     case .reportActivating: return .report(.activating)
     case .activate: return try activate(nowMs: nowMs)
     case .awaitElection: return handover?.wait
@@ -104,7 +117,8 @@ struct FailoverSteps: Sendable {
   }
 
   private func decision(basedOn base: NamespaceHome) -> FailoverDecision {
-    if case .manual = course.kind { FailoverDecision(home, basedOn: base) } else { .askingVoters(home, basedOn: base) }
+    if case .manual = course.kind, course.survey.electedRegion == nil { return FailoverDecision(home, basedOn: base) }
+    return .askingVoters(home, basedOn: base)
   }
 
   /// The region that could end a failover in progress stores the record first.
@@ -112,7 +126,10 @@ struct FailoverSteps: Sendable {
     let base: NamespaceHome = home
     home = base.beginning(to: course.target, nowMs: nowMs)
     switch course.kind {
-    case .manual: return home == base ? nil : .decide(decision(basedOn: base), in: base.transition?.to ?? course.target)
+    case .manual:
+      home = home.planning(course.change)
+      let first: String = course.survey.electedRegion ?? base.transition?.to ?? course.target
+      return home == base ? nil : .decide(decision(basedOn: base), in: first)
     case .voted(let plan):
       home = planned ?? home
       return .decide(decision(basedOn: base), in: plan.holder)
@@ -133,7 +150,9 @@ struct FailoverSteps: Sendable {
 
   private func drain() -> FailoverStepAction {
     let regions: Set<String> = course.draining.subtracting(lost)
-    guard case .elected = course.kind else { return .drain(home, in: regions, isRequired: !course.options.isForced) }
+    guard case .elected = course.kind else {
+      return .drain(home, in: regions, isRequired: !course.options.isForced || course.isInPlace)
+    }
     // Both steps at once, so that each topic that can still drain also sends its acknowledgements.
     return .drain(home.movingSubscriptions(), in: regions, isRequired: false)
   }
@@ -149,11 +168,45 @@ struct FailoverSteps: Sendable {
     }
   }
 
+  /// Keeps the revision, for which the schemas have been sent.
+  private mutating func recordSeries() -> FailoverStepAction? {
+    let base: NamespaceHome = home
+    if case .renumbered(let reason) = ids {
+      home.sharedIDs?.change?.obstacle = reason
+    } else {
+      home.sharedIDs?.change?.isVerified = true
+    }
+    return handover.map { .decide(decision(basedOn: base), in: $0.holder) }
+  }
+
+  /// Ends a failover without a new epoch.
+  private mutating func cancel() -> FailoverStepAction {
+    let (base, options): (NamespaceHome, FailoverCoordinator.Options) = (home, course.options)
+    var next: NamespaceHome = base.cancelling().choosing(options.messageIDs)
+    if options.messageIDs != nil, next.series == nil { next = next.noting(ids.reason) }
+    next = options.address.map(next.changingAddress) ?? next
+    guard course.isInPlace else { return .conclude(next) }
+    home = next
+    return .decide(decision(basedOn: base), in: course.target)
+  }
+
+  /// What the command has done to message IDs, if it ends with this record.
+  private func effect(of last: NamespaceHome) -> MessageIDOutlook {
+    guard last.epoch != course.home.epoch else { return ids.series == nil ? ids : SeriesRules(last).present }
+    guard let series = last.series, series != course.home.series else { return SeriesRules(last).present }
+    return .starts(series, because: ids.reason ?? .notChosen)
+  }
+
   private mutating func activate(nowMs: Int64) throws(FailoverError) -> FailoverStepAction? {
     let (base, options): (NamespaceHome, FailoverCoordinator.Options) = (home, course.options)
     switch course.kind {
     case .manual:
       home = base.activating(course.target, at: course.address, lost: lost, holds: options.holds, nowMs: nowMs)
+      // Without a takeover in the record, nobody would check later what is missing.
+      if ids.isKept, lost.isEmpty, let region = undrained[.moveSubscriptions]?.subtracting([course.target]).min() {
+        ids = .renumbered(RenumberingReason(.leftBehind, "region \(region) did not send all of its subscriptions"))
+      }
+      home = SeriesRules(base, choice: options.messageIDs).applying(ids, to: home)
       activation = FailoverDecision(home, basedOn: base)
       if collection.isExhaustive, course.steps.contains(.drain), !lost.isEmpty { activation.isCollected = true }
       return .decide(activation, in: course.target)
@@ -162,6 +215,7 @@ struct FailoverSteps: Sendable {
       let isLossAccepted: Bool = options.acceptsLoss || plan.isLossAccepted
       if !isLossAccepted { try requireNothingMissing(plan) }
       home = plan.activation(after: base, lost: lost, holds: options.holds, at: course.address, nowMs: nowMs)
+      home = SeriesRules(base, choice: options.messageIDs).applying(ids, to: home)
       activation = FailoverDecision(home, basedOn: max(base, base.movingSubscriptions()))
       // The term has frozen the survivors, and a region that has not applied it counts as lost.
       if home.takeover != nil, !isLossAccepted, !plan.policy.allowsLoss { activation.isCollected = true }

@@ -44,9 +44,9 @@ extension Topic {
       guard .now() < deadline else { throw BrokerError.notReady(obstacle) }
       try await pause(for: .milliseconds(15))
     }
-    guard let target, home.transition?.step == .movingSubscriptions, home.isActive(localCluster) else { return }
+    guard home.isActive(localCluster), home.access(for: .consumer, in: localCluster) != .serve else { return }
     await perform { for subscription in $0.subscriptions.durable { subscription.disconnectConsumers() } }
-    try await subscriptionSync.flush(to: target)
+    if let target { try await subscriptionSync.flush(to: target) }
   }
 
   private func obstacle(to home: NamespaceHome, drainingTo target: String?) throws -> String? {

@@ -163,7 +163,8 @@ package struct AutoFailover: Sendable {
     try await requireDrained(home, namespace)
     var decided: NamespaceHome = home
     decided.transition?.handoverTerm = vote.promised
-    guard try await broker.failover.storeForVoters(decided, of: namespace, basedOn: home) == decided else {
+    guard try await broker.failover.storeForVoters(decided, of: namespace, basedOn: home).isSameDecision(as: decided)
+    else {
       throw PolicyError(.conflict, "Another command has changed the failover of \(namespace)")
     }
     return nil

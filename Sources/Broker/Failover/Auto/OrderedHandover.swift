@@ -24,7 +24,7 @@ struct OrderedHandover: Sendable {
     do {
       let stored: TakeoverOptions? = try await TakeoverOptions.read(of: namespace, in: broker.context)
       var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
-      (options.isForced, options.address) = (true, stored?.address)
+      (options.isForced, options.address, options.messageIDs) = (true, stored?.address, stored?.messageIds)
       (options.holds, options.acceptsLoss) = (stored?.holds == true, stored?.acceptsLoss == true)
       _ = try await coordinator.run(to: local, options)
     } catch {

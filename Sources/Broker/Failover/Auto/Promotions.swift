@@ -104,6 +104,7 @@ final class Promotions: Sendable {
     var options = FailoverCoordinator.Options()
     if let stored, stored.apply(to: mandate) {
       (options.holds, options.acceptsLoss, options.address) = (stored.holds, stored.acceptsLoss, stored.address)
+      options.messageIDs = stored.messageIds
     }
     let decision: FailoverDecision = try await FailoverCoordinator.takeOver(
       namespace, plan, options, own: broker.failover, others: others, sources: sources,

@@ -12,6 +12,7 @@ struct TakeoverOptions: Codable, Sendable {
   let holds: Bool
   let acceptsLoss: Bool
   let address: BrokerAddress?
+  let messageIds: MessageIDChoice?
   /// The mandate's term when the order was given.
   private let term: Term
   private let untilMs: Int64
@@ -20,6 +21,7 @@ struct TakeoverOptions: Codable, Sendable {
   init(_ order: AutoFailoverOrder, in region: String, during term: Term) throws {
     if let address = order.address { try NamespaceHome().activating(region, at: address, nowMs: 0).validate() }
     (holds, acceptsLoss, address) = (order.holds == true, order.acceptsLoss == true, order.address)
+    messageIds = order.messageIds
     untilMs = WallClock.nowMs() + Self.lifetimeMs
     self.term = term
   }
