@@ -3,7 +3,7 @@
 package struct SeriesMark: Codable, Hashable, Sendable, CustomStringConvertible {
   package enum Reason: String, Codable, CaseIterable, Sendable {
     case notEnrolled, partialMessage, pulsarMessage, foreignMessage, lateMessage, missingMessages, gap, refill, restore
-    case compactedView, unreplicatedSubscription, lateSubscription, regionRemoved, deletion, truncation, indexFull
+    case compactedView, unreplicatedSubscription, regionRemoved, deletion, truncation, indexFull
     case rivalActivation
     /// A reason of a later release.
     case other
@@ -48,7 +48,7 @@ package struct SeriesMark: Codable, Hashable, Sendable, CustomStringConvertible 
 
   private var event: String {
     switch reason {
-    case .notEnrolled: "was added or rebuilt after IDs became shared, or an attempt to share them again did not finish"
+    case .notEnrolled: "was added, rebuilt or restored after IDs became shared, or a later comparison did not finish"
     case .partialMessage: "stored a message that is not sent to every region"
     case .pulsarMessage: "received a message from Apache Pulsar"
     case .foreignMessage: "received a message from a region that was not the active one"
@@ -56,10 +56,9 @@ package struct SeriesMark: Codable, Hashable, Sendable, CustomStringConvertible 
     case .missingMessages: "received new messages while it lacked earlier ones"
     case .gap: "recorded a replication gap"
     case .refill: "was refilled"
-    case .restore: "restored topics from a backup"
+    case .restore: "restored data from a backup"
     case .compactedView: "replicated a compacted view in place of trimmed messages"
     case .unreplicatedSubscription: "had a durable subscription that was not replicated"
-    case .lateSubscription: "lacked a subscription when it took over"
     case .regionRemoved: "stopped replicating to another region"
     case .deletion: "deleted only its own copy of a topic"
     case .truncation: "truncated its copy of a topic"

@@ -24,6 +24,7 @@ extension Replicator {
         guard let entry = entries.first, let own = EntryFilter.countersBefore(entry),
           own.storedAtMs != stamp.storedAtMs
         else { return opened(stream, at: watermark) }
+        topic.marks.note(.restore)
         perform(state.isOther(watermark, epoch: stream.epoch))
         logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])
       }

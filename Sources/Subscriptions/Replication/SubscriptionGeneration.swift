@@ -46,9 +46,6 @@ package struct SubscriptionGeneration: Hashable, Sendable {
   /// A deletion does not apply to a subscription that was created or reset after it.
   package func isDeleted(by deletion: Int64) -> Bool { deletion > max(epoch, startedAtMs) }
 
-  /// Whether the other region had the subscription before this one created its own.
-  package func isPreceded(by other: SubscriptionGeneration) -> Bool { relation(of: other) == .startedEarlier }
-
   /// - Parameter isInUse: whether this copy has consumers, which protects it from a deletion.
   func relation(of other: SubscriptionGeneration, isInUse: Bool = false) -> Relation {
     guard other.epoch >= epoch else { return .outdated }

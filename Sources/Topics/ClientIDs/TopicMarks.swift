@@ -1,6 +1,6 @@
 import Catalog
 import Failover
-import LogModel
+import Access
 import TopicLog
 
 /// The part of a topic that gives its region a ``SeriesMark`` before it stores what sets the region apart. Synchronous members
@@ -116,8 +116,16 @@ package struct TopicMarks: Sendable {
       // A relay passes the mark on with these entries.
       policiesApplied()
       guard let enrolment = topic.markState?.enrolment, request.epoch > enrolment.epoch else { return false }
-      return request.followsEntries(missingIn: topic.localCluster, watermarks: topic.order.copy.watermarks)
+      return hasLostOwnEntries(before: request.start)
+        || request.followsEntries(missingIn: topic.localCluster, watermarks: topic.order.copy.watermarks)
     }
     if lacksEntries { try await save(.missingMessages) }
+  }
+
+  /// As after a restore from an older copy of the region's disks. An empty log may only have been deleted as inactive.
+  private func hasLostOwnEntries(before start: EpochStart?) -> Bool {
+    let local: OwedEntries.Origin = .init(region: topic.localCluster, incarnation: topic.incarnation)
+    let end: Position = topic.log.lastConfirmed
+    return end > .earliest && start?.watermarks.contains { $0.origin == local && $0.last > end } == true
   }
 }

@@ -160,12 +160,6 @@ final class ReportInbox: @unchecked Sendable {
         isReplicated: progress.isFlagged, replication: replication)
     }
     let replica = try topic.subscriptionSync.replica(of: subscription, flags: progress.isFlagged)
-    // The report can bring back messages whose IDs are below those that a consumer has acknowledged here.
-    if let home = topic.fence?.home, home.series != nil, home.region == here, home.takeover != nil,
-      replica.generation.isPreceded(by: progress.generation)
-    {
-      try await topic.marks.save(.lateSubscription)
-    }
     let reply = try await topic.transactionAcknowledgements.apply(progress, from: region, to: replica, of: subscription)
     return existing == nil && !progress.isResync ? .resync : reply
   }
