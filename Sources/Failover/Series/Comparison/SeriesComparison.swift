@@ -75,16 +75,18 @@ package struct SeriesComparison: Sendable {
       found.topics += batch.count
       used += all.filter { !$0.origins.isEmpty }.map(\.topic)
     }
+    // The active region could publish its first message unnoticed.
+    if recountsOnlyLoaded(found), active != target { found.needsLocalHistory = true }
     return (found, used)
   }
+
+  /// A level rises when a consumer changes regions, which none can while only one is active.
+  private func recountsOnlyLoaded(_ found: SeriesFindings) -> Bool { found.topics > Self.mostRecounts && active != nil }
 
   /// Since the comparison, clients may have published in another region, or acknowledged higher IDs.
   private func recount(_ prepared: SeriesFindings) async throws -> SeriesFindings {
     var found: SeriesFindings = prepared
-    // A level rises when a consumer changes regions, which none can while only one is active.
-    let onlyLoaded: Bool = prepared.topics > Self.mostRecounts && active != nil
-    if onlyLoaded, active != target { found.needsLocalHistory = true }
-    for batch in try await regions.batches(onlyLoaded: onlyLoaded) {
+    for batch in try await regions.batches(onlyLoaded: recountsOnlyLoaded(prepared)) {
       let all: [TopicCopies] = try await regions.copies(of: batch)
       for copies in all { try found.add(copies, target: target) }
       _ = try await all.concurrentMap(atOnce: 64) {
