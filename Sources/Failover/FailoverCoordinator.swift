@@ -135,6 +135,7 @@ package struct FailoverCoordinator: Sendable {
     let survey = await survey()
     try survey.requireNoHold()
     try survey.requireNoElections(of: namespace)
+    try survey.requireStandbysOfSeries()
     let next = survey.home.releasing(unreachable: Set(survey.unreachable.keys), nowMs: WallClock.nowMs())
     return try await driver.conclude(next, survey)
   }

@@ -81,6 +81,14 @@ package struct FailoverSurvey: Sendable {
     if auto != nil { throw FailoverError(.refused, HomeRules.releaseRefusal(of: namespace)) }
   }
 
+  /// A standby that missed the end of a series could continue it in the same epoch, with lower message IDs.
+  package func requireStandbysOfSeries() throws(FailoverError) {
+    guard home.series != nil, let region = unreachable.keys.filter({ $0 != home.region }).min() else { return }
+    throw FailoverError(
+      .refused,
+      "region \(region) must learn that message IDs change: wait until it answers, or remove it from the namespace")
+  }
+
   package func requireNoHold() throws(FailoverError) {
     guard let region = home.heldRegions.first else { return }
     throw FailoverError(.held, "messages of region \(region) are still held: deliver or discard them first")

@@ -147,6 +147,7 @@ import Testing
     case .copy(_, let regions): line("copy", regions)
     case .collect(let origins, _): line("collect", origins)
     case .drain(let home, let regions, _): line(home.transition?.step == .draining ? "drain" : "move", regions)
+    case .verify: "verify"
     case .awaitElection: "await"
     case .conclude: "conclude"
     case .announce: "announce"

@@ -73,6 +73,7 @@ struct StepScene: Sendable {
     switch action {
     case .report, .sendSchemas, .decide, .copy: .done
     case .order: .answered(AutoFailoverAnswer(refusal: refusal, state: nil))
+    case .verify: .verified(obstacle: nil)
     case .collect: .collected(collection)
     case .drain(_, let regions, let isRequired): .drained(except: isRequired ? [] : slow.intersection(regions))
     case .awaitElection: .elected(home.activating("eu", at: MandateSketch.address("eu"), nowMs: 10))

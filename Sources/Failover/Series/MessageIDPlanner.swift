@@ -65,19 +65,13 @@ struct MessageIDPlanner: Sendable {
       .first { !$0.isKept } ?? rules.present
   }
 
-  /// A standby that missed the end could continue the series in the same epoch, with lower IDs.
   private var refusalToEnd: String? {
-    let remedy: String
-    if let region = survey.unreachable.keys.min() {
-      remedy = "region \(region) must answer, or be removed from the namespace"
-    } else if let region = survey.home.heldRegions.first {
-      remedy = "first deliver or discard the held messages of region \(region)"
-    } else if survey.home.epochsLeft < 2 {
-      remedy = "first run `meridian failover reset-epochs \(driver.namespace)`"
-    } else {
-      return nil
-    }
-    return "cannot return to local message IDs: \(remedy)"
+    do throws(FailoverError) {
+      try survey.requireStandbysOfSeries()
+      try survey.requireNoHold()
+    } catch { return error.description }
+    guard survey.home.epochsLeft < 2 else { return nil }
+    return "too few failover epochs are left: first run `meridian failover reset-epochs \(driver.namespace)`"
   }
 
   /// The records of the failover then carry the result to the regions.

@@ -50,6 +50,7 @@ package struct HomeOperation: MeshOperation {
       do throws(FailoverError) {
         try survey.requireNoHold()
         try survey.requireNoElections(of: namespace)
+        try survey.requireStandbysOfSeries()
       } catch { refusals = [FailoverPlan.explain(error, namespace)] }
     case .resetEpochs: steps = ["Start message ids at the lowest epoch again"]
     case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]
