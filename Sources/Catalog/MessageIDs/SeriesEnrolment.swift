@@ -45,6 +45,17 @@ package struct SeriesEnrolment: Codable, Hashable, Sendable {
     return next
   }
 
+  /// A namespace's stored record without its enrolment, because a restore would undo later marks. Nil for any other record.
+  package static func removed(from bytes: [UInt8], at key: String) throws -> [UInt8]? {
+    // A damaged record is backed up as it is.
+    guard case .namespace? = PolicyKey(path: key),
+      var policies = try? PolicyJSON.decodeStored(NamespacePolicies.self, from: bytes, at: key),
+      policies.seriesEnrolment != nil
+    else { return nil }
+    policies.seriesEnrolment = nil
+    return try PolicyJSON.encodeStored(policies)
+  }
+
   private func reason(changing old: NamespacePolicies, to new: NamespacePolicies, in local: String) -> SeriesMark
     .Reason?
   {

@@ -140,6 +140,7 @@ extension Replicator {
     relay?.renewGrant()
     if state.stage.flow != nil { topic.replicationStreamOpened(to: link.remote) }
     if state.isStuck {
+      topic.marks.note(.restore)
       logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])
     } else if state.stage.isBackingOff {
       noteFailure(state.reason)

@@ -46,6 +46,7 @@ extension Replicator {
     let contradiction = state.contradiction(firstUnread: first)
     guard contradiction.isEmpty else {
       logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])
+      topic.marks.note(.restore)
       perform(contradiction)
       return false
     }

@@ -120,6 +120,9 @@ package struct MetadataDump: Sendable {
   private static func lasting(in store: any MetadataStore) async throws -> [MetadataRecord] {
     try await store.list(prefix: "/").compactMap { record in
       guard record.key != RegionKeys.leader, !transient.contains(where: record.key.hasPrefix) else { return nil }
+      if let value = try SeriesEnrolment.removed(from: record.value, at: record.key) {
+        return MetadataRecord(key: record.key, value: value, version: record.version)
+      }
       guard record.key.hasPrefix(VoteKeys.prefix) else { return record }
       return try VoteCoding.forBackup(record.value).map {
         MetadataRecord(key: record.key, value: $0, version: record.version)

@@ -52,6 +52,14 @@ import TopicLog
     #expect(after { $0.home?.sharedIDs = nil } == nil)
   }
 
+  @Test func aMetadataDumpLeavesOutTheEnrolment() throws {
+    var enrolled = policies
+    enrolled.seriesEnrolment = enrolment
+    let (key, plain) = (PolicyKey.namespace(.publicDefault).path, try PolicyJSON.encodeStored(policies))
+    #expect(try SeriesEnrolment.removed(from: PolicyJSON.encodeStored(enrolled), at: key) == plain)
+    #expect(try SeriesEnrolment.removed(from: plain, at: key) == nil)
+  }
+
   @Test func aMarkFromAPeerIsChecked() throws {
     var request = TurnRequest(
       origin: .init(region: "eu", incarnation: 1), epoch: 2, storedAtMs: 0, owed: OwedEntries(incarnation: 1))
