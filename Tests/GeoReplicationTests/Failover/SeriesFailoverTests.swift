@@ -102,7 +102,8 @@ import Testing
         await #expect(throws: CancellationError.self) {
           try await run(mesh, to: "us", .shared, at: .activating) { throw CancellationError() }
         }
-        #expect(try await run(mesh, to: "us", choice).home.series?.firstEpoch == (choice == nil ? nil : 2))
+        let home = try await run(mesh, to: "us", choice).home
+        #expect(home.series?.firstEpoch == (choice == nil ? nil : 2))
       }
     }
   }
