@@ -97,9 +97,9 @@ order: build ## Same as build; kept for scripts that call it
 package: build ## Make a tarball, a .deb, symbols and checksums in .build/package
 	@Tools/package/package.sh
 
-bench: build ## Count allocations, retains, copies, system calls and instructions per message
+bench: build ## Count allocations, retains, copies, system calls and instructions per message; COUNTS=--message-ids compares local and shared IDs
 	@scripts/setup.sh valgrind
-	@Benchmarks/counts.py $(MERIDIAN)
+	@Benchmarks/counts.py $(MERIDIAN) $(COUNTS)
 
 scorecard: build ## Measure the in-memory figures of docs/performance.md (seven minutes, on a quiet machine)
 	@scripts/venv.sh

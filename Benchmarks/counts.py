@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Counts what one message costs the server, under callgrind. Unlike times, counts hold on a busy machine.
 
-usage: counts.py BINARY
+usage: counts.py BINARY [--message-ids]
+
+With --message-ids, it compares local and shared message IDs after a failover.
 """
 
 import collections
@@ -133,6 +135,14 @@ def prepare(binary: str, work: Path) -> None:
     run(binary, "certs", "create-ca", "--dir", work / "certs")
 
 
+def start_regions(binary: str, stack: contextlib.ExitStack) -> tuple[Region, Region]:
+    work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    prepare(binary, work)
+    us, eu = (stack.enter_context(contextlib.closing(Region(name, work))) for name in ("us", "eu"))
+    until(lambda: all(region.call("GET", "/admin/v2/clusters") for region in (us, eu)), "the regions")
+    return us, eu
+
+
 def measure(binary: str) -> dict[str, dict[str, float]]:
     """The counts for one message of each path."""
     results = {}
@@ -151,10 +161,7 @@ def measure(binary: str) -> dict[str, dict[str, float]]:
         results[path] = {column: total[column] / MESSAGES for column in COLUMNS}
 
     with contextlib.ExitStack() as stack:
-        work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        prepare(binary, work)
-        us, eu = (stack.enter_context(contextlib.closing(Region(name, work))) for name in ("us", "eu"))
-        until(lambda: all(region.call("GET", "/admin/v2/clusters") for region in (us, eu)), "the regions")
+        us, eu = start_regions(binary, stack)
         single, batched = "counts/single/t", "public/default/t"
 
         def publish(topic: str, count: int, *options: object) -> None:
@@ -188,9 +195,39 @@ def measure(binary: str) -> dict[str, dict[str, float]]:
     return results
 
 
+def measure_message_ids(binary: str) -> dict[str, dict[str, float]]:
+    """The counts to dispatch and acknowledge a message that the previous active region has published, in 20 ledgers."""
+    results = {}
+    with contextlib.ExitStack() as stack:
+        us, eu = start_regions(binary, stack)
+        for choice in ("local", "shared"):
+            namespace, topic = f"counts/{choice}", f"counts/{choice}/t"
+            failover = (binary, "failover", "run", namespace, "--yes", "--admin-url", us.admin)
+            run(binary, "join", f"us={us.admin}", f"eu={eu.admin}", "--namespace", namespace)
+            for region in (us, eu):
+                retention = {"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}
+                region.call("POST", f"/admin/v2/namespaces/{namespace}/retention", retention)
+            run(*failover, "--to=us", f"--message-ids={choice}")
+            for _ in range(20):
+                run(binary, "produce", topic, "--service-url", us.url, "--count", MESSAGES // 20, "--no-batching")
+                us.call("PUT", f"/admin/v2/persistent/{topic}/unload")
+            until(lambda topic=topic: eu.stats(topic)["msgInCounter"] >= MESSAGES, "replication")
+            last = us.call("GET", f"/admin/v2/persistent/{topic}/lastMessageId")
+            run(*failover, "--to=eu")
+            is_kept = json.loads(last) == json.loads(eu.call("GET", f"/admin/v2/persistent/{topic}/lastMessageId"))
+            assert is_kept == (choice == "shared")
+        for turn, choice in enumerate(("local", "shared") * 3):
+            options = ("--service-url", eu.url, "-s", turn, "--from=earliest", "-n", MESSAGES)
+            eu.take_counts()
+            run(binary, "consume", f"counts/{choice}/t", *options)
+            total = eu.take_counts()
+            results[f"{choice} IDs, round {turn // 2 + 1}"] = {column: total[column] / MESSAGES for column in COLUMNS}
+    return results
+
+
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--message-ids"]):
         sys.exit(__doc__)
     print(f"{'for one message':30}" + "".join(f"{column:>14}" for column in COLUMNS))
-    for name, row in measure(sys.argv[1]).items():
+    for name, row in (measure_message_ids if sys.argv[2:] else measure)(sys.argv[1]).items():
         print(f"{name:30}" + "".join(f"{value:14,.{0 if value >= 10 else 3}f}" for value in row.values()))

@@ -6,6 +6,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.pulsar.client.admin.PulsarAdmin;
 import org.apache.pulsar.client.api.*;
 import org.apache.pulsar.client.api.transaction.*;
+import org.apache.pulsar.client.impl.MessageIdImpl;
 import org.apache.pulsar.client.impl.PulsarClientImpl;
 
 /** Calls Pulsar's Java client for java_transactions.py. Each line of input is a request, and gets a line with its result. */
@@ -41,11 +42,17 @@ public class TransactionClients {
       case "producer": return keep(done(((PulsarClient) target).newProducer(schema()).topic(text("topic"))
           .loadConf(settings()).sendTimeout(0, TimeUnit.SECONDS).createAsync()));
       case "consumer": return keep(done(((PulsarClient) target).newConsumer(schema()).loadConf(settings()).topic(text("topic"))
-          .subscriptionName("s").subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
+          .subscriptionName(request.has("subscription") ? text("subscription") : "s")
+          .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
           .enableBatchIndexAcknowledgment(true).isAckReceiptEnabled(true)
           .acknowledgmentGroupTime(0, TimeUnit.SECONDS).subscribeAsync()));
       case "reader": return keep(done(((PulsarClient) target).newReader(schema()).topic(text("topic"))
           .readCompacted(request.has("compacted")).startMessageId(MessageId.earliest).createAsync()));
+      case "reader_at": return keep(done(((PulsarClient) target).newReader(schema()).topic(text("topic"))
+          .startMessageId(messageId()).startMessageIdInclusive().receiverQueueSize(2).createAsync()));
+      case "message_id": return numbers(((Message<?>) target).getMessageId());
+      case "last_id": return numbers(done(((Consumer<?>) target).getLastMessageIdsAsync()).get(0));
+      case "seek": return done(((Consumer<?>) target).seekAsync(messageId()));
       case "begin": return keep(begin((PulsarClient) target, request.get("timeout_ms").getAsLong()));
       case "id": return List.of(((Transaction) target).getTxnID().getMostSigBits(), ((Transaction) target).getTxnID().getLeastSigBits());
       case "commit": return done(((Transaction) target).commit());
@@ -162,6 +169,15 @@ public class TransactionClients {
       isClosed = true;
       thread.join();
     }
+  }
+
+  static MessageId messageId() {
+    JsonArray id = request.getAsJsonArray("id");
+    return new MessageIdImpl(id.get(0).getAsLong(), id.get(1).getAsLong(), -1);
+  }
+
+  static List<Long> numbers(MessageId id) {
+    return List.of(((MessageIdAdv) id).getLedgerId(), ((MessageIdAdv) id).getEntryId());
   }
 
   static Schema<?> schema() {

@@ -1,3 +1,4 @@
+import java.io.File;
 import java.io.FileReader;
 import java.util.Map;
 import java.util.Properties;
@@ -7,12 +8,15 @@ import org.apache.flink.configuration.Configuration;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.connector.pulsar.sink.PulsarSink;
 import org.apache.flink.connector.pulsar.source.PulsarSource;
+import org.apache.flink.connector.pulsar.source.enumerator.cursor.StopCursor;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
  * SETTINGS CHECKPOINTS INPUT OUTPUT [CHECKPOINT]: copies a topic with an exactly-once sink. Without an input, it writes 50 consecutive
  * numbers a second. The transaction timeout is Flink's default of three hours.
+ *
+ * With the property `brake`, the job ends at the input's last message, and copies only ten a second while that file exists.
  */
 public class FlinkJob {
   public static void main(String[] args) throws Exception {
@@ -39,8 +43,17 @@ public class FlinkJob {
         return number.toString();
       });
     }
-    PulsarSource<String> source = PulsarSource.<String>builder().setProperties(settings).setTopics(topic)
-        .setSubscriptionName("flink").setDeserializationSchema(new SimpleStringSchema()).build();
-    return flink.fromSource(source, WatermarkStrategy.noWatermarks(), "input");
+    var source = PulsarSource.<String>builder().setProperties(settings).setTopics(topic)
+        .setSubscriptionName("flink").setDeserializationSchema(new SimpleStringSchema());
+    String brake = System.getProperty("brake");
+    if (brake != null) {
+      // Otherwise the source would fetch all of its input before a failover.
+      source.setBoundedStopCursor(StopCursor.latest()).setConfig(Configuration.fromMap(Map.of(
+          "pulsar.consumer.receiverQueueSize", "10", "pulsar.source.maxFetchRecords", "10")));
+    }
+    return flink.fromSource(source.build(), WatermarkStrategy.noWatermarks(), "input").map(value -> {
+      if (brake != null && new File(brake).exists()) Thread.sleep(100);
+      return value;
+    });
   }
 }

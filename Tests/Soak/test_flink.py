@@ -33,7 +33,7 @@ def soon(check):
 
 @pytest.fixture(scope="module")
 def java(tmp_path_factory):
-    """The command that runs the job."""
+    """The command that starts a JVM with the job on its class path."""
     home, built = HERE.parents[1] / ".build/flink", tmp_path_factory.mktemp("flink")
     if not home.exists():
         install = ["install", "--quiet", "--no-deps", f"--target={home}", "apache-flink-libraries==1.18.1"]
@@ -48,7 +48,7 @@ def java(tmp_path_factory):
     (built / "log4j2.properties").write_text(LOGGING)
     options = [f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in ("java.util", "java.lang", "sun.net")]
     options += [f"-Dlog4j.configurationFile={built}/log4j2.properties", f"-Djava.io.tmpdir={built}"]
-    return ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", *options, *path, "FlinkJob"]
+    return ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", *options, *path]
 
 
 @pytest.fixture
@@ -75,15 +75,16 @@ def job(java, sites, tmp_path):
     (tmp_path / "settings").write_text(setup["settings"]["flink"])
 
     @contextlib.contextmanager
-    def job(source=""):
+    def job(source="", brake=None):
         latest = sorted(tmp_path.glob("checkpoints/*/chk-*/_metadata"), key=os.path.getmtime)[-1:]
         arguments = [tmp_path / "settings", (tmp_path / "checkpoints").as_uri(), source, OUTPUT, *latest]
+        properties = [f"-Dbrake={brake}"] if brake else []
         with (
             open(tmp_path / "flink.log", "a") as log,
-            subprocess.Popen(java + arguments, stdout=log, stderr=log) as jvm,
+            subprocess.Popen([*java, *properties, "FlinkJob", *arguments], stdout=log, stderr=log) as jvm,
         ):
             try:
-                yield
+                yield jvm
             except BaseException:
                 print((tmp_path / "flink.log").read_text()[-4000:])
                 raise
@@ -92,6 +93,13 @@ def job(java, sites, tmp_path):
 
     with balancer(tmp_path, setup, standby="eu"):
         yield job
+
+
+@pytest.fixture
+def brake(tmp_path):
+    """Slows a bounded job down until it is deleted."""
+    (tmp_path / "brake").touch()
+    return tmp_path / "brake"
 
 
 def move(sites, to, *options):
@@ -122,6 +130,56 @@ def publish(site, numbers):
         producer = client.create_producer(INPUT)
         for number in numbers:
             producer.send(b"%d" % number)
+
+
+def abort_abandoned_transactions(sites, site):
+    for one in site.admin("GET", "/meridian/v1/mesh/reports")["local"].get("abandonedTransactions", []):
+        print(sites.run("transactions", "abort", one["id"], f"--context={site.name}"))
+
+
+@needs_java
+@needs_connector
+def test_a_bounded_job_gets_every_input_through_a_failover_and_a_failback(sites, job, brake):
+    us, eu = sites.all
+    publish(us, range(500))
+    move(sites, "us", "--message-ids=shared")
+    publish(us, range(500, 1500))
+    with job(INPUT, brake) as jvm:
+        soon(lambda: output(us))
+        for site in eu, us:
+            move(sites, site.name)
+            # It follows the job's stop position.
+            publish(site, [-1])
+            # Beyond what the job had fetched, or held in open transactions.
+            goal = soon(lambda site=site: output(site))[-1] + 150
+            soon(lambda site=site, goal=goal: goal in output(site))
+        assert jvm.poll() is None
+        brake.unlink()
+        assert jvm.wait(180) == 0
+    soon(lambda: set(output(us)) == set(range(1500)))
+    # The connector repeats its input since the last checkpoint whenever its consumer reconnects.
+    print(f"bounded job: all 1500 inputs, {len(output(us)) - 1500} repeated")
+
+
+@needs_java
+@needs_connector
+@pytest.mark.parametrize("in_survivor", [10, 1000])
+def test_a_bounded_job_that_is_killed_with_its_region_has_one_output_per_input(sites, job, brake, in_survivor):
+    us, eu = sites.all
+    move(sites, "us", "--message-ids=shared")
+    publish(us, range(in_survivor))
+    move(sites, "eu")
+    publish(eu, range(in_survivor, 1000))
+    with job(INPUT, brake):
+        assert await_output(eu, 50) < 800
+        eu.kill()
+    move(sites, "us", "--force", "--timeout=3s")
+    sites.run("namespaces", "remove-replication-quorum", NAMESPACE, "--context=us")
+    brake.unlink()
+    with job(INPUT, brake) as jvm:
+        assert jvm.wait(180) == 0
+    soon(lambda: abort_abandoned_transactions(sites, us) or set(output(us)) >= set(range(1000)))
+    assert output(us) == list(range(1000))
 
 
 @needs_java
@@ -168,8 +226,7 @@ def test_a_running_job_survives_the_loss_of_its_region(sites, job, tmp_path):
         return max(int(file.parent.name[4:]) for file in tmp_path.glob("checkpoints/*/chk-*/_metadata"))
 
     def is_released():
-        for one in sites.eu.admin("GET", "/meridian/v1/mesh/reports")["local"].get("abandonedTransactions", []):
-            print(sites.run("transactions", "abort", one["id"], "--context=eu"))
+        abort_abandoned_transactions(sites, sites.eu)
         return len(output(sites.eu)) >= count
 
     with job():

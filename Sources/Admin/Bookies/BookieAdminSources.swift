@@ -1,5 +1,6 @@
 import Bookie
 import Ledgers
+import MetadataStore
 import Telemetry
 
 /// What of bookies and ledgers an admin server shows and operates.
@@ -40,6 +41,22 @@ struct BookieAdminServices: Sendable {
     let bookie = try anyBookie(request)
     guard bookie.isRunning else { throw AdminFailure(503, "Bookie \(bookie.bookieID) is shut down") }
     return bookie
+  }
+
+  /// The ledger that a request is about. An ID from a client has a failover epoch in its high bits, which is removed.
+  func ledger(in request: AdminRequest) async throws -> LedgerID {
+    let id: LedgerID = try request.ledgerID
+    let stored: LedgerID = id % LedgerNumbers.end
+    // Ledgers that are older than the ranges have the same IDs in every region.
+    guard stored != id, stored >= LedgerNumbers.range(incarnation: 0).lowerBound else { return id }
+    do {
+      return try await operations.show(stored).ledgerID
+    } catch LedgerError.noSuchLedger {
+      throw AdminFailure(
+        404,
+        "Ledger \(id) was deleted, or belongs to another region: `meridian topics stats-internal` lists a topic's "
+          + "ledgers in this region")
+    }
   }
 
   /// As `bookie`, also if it is shut down.

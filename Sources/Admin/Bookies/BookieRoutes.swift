@@ -143,7 +143,7 @@ struct BookieRoutes {
     }
     routes.get("\(base)/ledger_entries", needs: .operate) { request in
       let bookie = try services.bookie(request)
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       guard let ledger = bookie.ledger(id) else {
         throw AdminFailure(404, "Bookie \(bookie.bookieID) has no entries of ledger \(id)")
       }

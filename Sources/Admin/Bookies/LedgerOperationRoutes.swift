@@ -33,7 +33,7 @@ struct LedgerOperationRoutes {
       return try .json(try await services.operations.list(after: after, limit: limit))
     }
     routes.get("\(base)/entries", needs: .operate) { request in
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       let from = try request.queryNumber("from").map(EntryID.init) ?? 0
       let through = try request.queryNumber("through").map(EntryID.init) ?? EntryID.max
       let bytes = try request.queryNumber("max_bytes") ?? 1 << 20
@@ -50,7 +50,7 @@ struct LedgerOperationRoutes {
       return try .json(Entries(ledgerId: id, entries: entries, next: last < through ? last + 1 : nil))
     }
     routes.get("\(base)/verify", needs: .operate) { request in
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       let percentage = try request.queryNumber("percentage") ?? 100
       guard (0...100).contains(percentage) else {
         throw AdminFailure(400, "Invalid percentage \(percentage): must be between 0 and 100")
@@ -62,7 +62,7 @@ struct LedgerOperationRoutes {
           id, percentage: percentage, marks: try request.flag("mark", default: true), bytesPerSecond: rate))
     }
     routes.put("\(base)/recover", needs: .operate) { request in
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       let operations = try services.operations
       let ledger = try await operations.show(id)
       // A closed ledger stays as it is: nothing to confirm.
@@ -73,7 +73,7 @@ struct LedgerOperationRoutes {
       return try .json(try await operations.recover(id))
     }
     routes.put("\(base)/retry", needs: .operate) { request in
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       let operations = try services.operations
       _ = try await operations.show(id)
       try await operations.retry(id)

@@ -21,7 +21,7 @@ struct LedgerRoutes {
     let services = services
     let base = "\(BookieAdminRoutes.base)/ledger"
     routes.delete("\(base)/delete", needs: .operate) { request in
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       let operations = try services.operations
       _ = try await operations.show(id)
       guard let confirmation = request.query["confirm"] else {
@@ -31,7 +31,7 @@ struct LedgerRoutes {
       return try .json(Deleted(deleted: id))
     }
     routes.get("\(base)/metadata", needs: .observe) { request in
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       return try .json(["\(id)": try await services.operations.show(id)])
     }
     routes.get("\(base)/list", needs: .observe) { request in
@@ -55,7 +55,7 @@ struct LedgerRoutes {
       return try .json(answer)
     }
     routes.get("\(base)/read", needs: .operate) { request in
-      let id = try request.ledgerID
+      let id = try await services.ledger(in: request)
       var first = try request.queryNumber("start_entry_id").map(EntryID.init) ?? 0
       var last = try request.queryNumber("end_entry_id").map(EntryID.init) ?? -1
       if let page = try request.page {

@@ -20,7 +20,7 @@ extension AdminServices {
   func showReplicatorExemption(in shown: inout NamespacePolicies, to request: AdminRequest) {
     guard shown.isAllowAutoUpdateSchemaWithReplicator == nil,
       !(shown.isAllowAutoUpdateSchema ?? configuration.defaults.isAllowAutoUpdateSchema),
-      request.headers["User-Agent"]?.lowercased().hasPrefix("meridian") != true
+      !request.isFromOwnTool
     else { return }
     shown.isAllowAutoUpdateSchemaWithReplicator = false
   }

@@ -27,19 +27,22 @@ struct MessageRoutes {
       }
       let subscription: String = try request.parameter("subscription")
       if try Self.readsUncommitted(request), let messages: MessageInspector = services.sources.member?.messages {
-        return try Self.response(try await messages.peekUncommitted(Int(index), of: subscription, on: topic))
+        return try await respond(to: request, with: messages.peekUncommitted(Int(index), of: subscription, on: topic))
       }
-      return try Self.response(try await services.broker.messages.peekMessage(Int(index), of: subscription, on: topic))
+      return try await respond(
+        to: request, with: services.broker.messages.peekMessage(Int(index), of: subscription, on: topic))
     }
     routes.get("\(one)/ledger/:ledger/entry/:entry", needs: .consume) { request in
       let position = Position(ledgerID: try request.number("ledger"), entryID: try request.number("entry"))
-      return try Self.response(try await services.broker.messages.message(at: position, of: try request.topic(domain)))
+      return try await respond(
+        to: request, with: services.broker.messages.message(at: position, of: request.topic(domain)))
     }
     routes.get("\(one)/examinemessage", needs: .consume) { request in
       let fromLatest = try request.word("initialPosition", of: ["earliest", "latest"]) != "earliest"
       let number = try request.queryNumber("messagePosition") ?? 1
-      return try Self.response(
-        try await services.broker.messages.examineMessage(number, fromLatest: fromLatest, of: try request.topic(domain))
+      return try await respond(
+        to: request,
+        with: services.broker.messages.examineMessage(number, fromLatest: fromLatest, of: request.topic(domain))
       )
     }
     routes.get("\(one)/getMessageIdByIndex", needs: .consume) { request in
@@ -50,17 +53,26 @@ struct MessageRoutes {
       guard let position = try await services.broker.messages.position(ofIndex: index, in: topic) else {
         throw PolicyError(code: .messageNotFound, "Message not found: \(topic) has no message with index \(index)")
       }
-      return try .json(MessageIDBody(position, of: topic))
+      return try .json(
+        MessageIDBody(await AdminMessageIDs(for: request, services).shown(position, in: topic), of: topic))
     }
     routes.get("\(one)/messageid/:timestamp", needs: .consume) { request in
       let topic = try request.topic(domain)
       let since = try request.number("timestamp")
       // Read first, so that a message that is published during the search is not before the result.
       let last: MessageIDData = try await services.broker.messages.lastMessageID(of: topic)
-      let end: Position = last.entryID < 0 ? .earliest : Position(ledgerID: last.ledgerID, entryID: last.entryID + 1)
-      return try .json(
-        MessageIDBody(await services.broker.messages.position(storedSinceMs: since, in: topic) ?? end, of: topic))
+      let ids = AdminMessageIDs(for: request, services)
+      if let found: Position = try await services.broker.messages.position(storedSinceMs: since, in: topic) {
+        return try .json(MessageIDBody(await ids.shown(found, in: topic), of: topic))
+      }
+      let end: Position = try await ids.shown(Position(ledgerID: last.ledgerID, entryID: last.entryID), in: topic)
+      let next = Position(ledgerID: end.ledgerID, entryID: end.entryID + 1)
+      return try .json(MessageIDBody(last.entryID < 0 ? .earliest : next, of: topic))
     }
+  }
+
+  private func respond(to request: AdminRequest, with message: PeekedMessage) async throws -> AdminResponse {
+    try Self.response(await AdminMessageIDs(for: request, services).shown(message, in: request.topic(domain)))
   }
 
   /// Pulsar's Java client does not send its isolation level: from 3.3 on, it filters by the response's headers. Other

@@ -27,7 +27,8 @@ struct OffloadRoutes {
       if let problem = try await services.sources.offload?.problem(with: policy, in: topic.namespace) {
         throw PolicyError(.preconditionFailed, "Topic \(topic) cannot be offloaded: \(problem)")
       }
-      try await broker.operations.startOffload(of: topic, before: end.position)
+      let position: Position? = try await SharedIDReports(broker).position(of: end.position, in: topic)
+      try await broker.operations.startOffload(of: topic, before: position ?? end.position)
       return .noContent
     }
   }

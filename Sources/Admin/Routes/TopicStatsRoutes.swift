@@ -2,6 +2,7 @@ import Statistics
 import Catalog
 import Bytes
 import Ledgers
+import MetadataStore
 import TopicLog
 
 /// Stats, internal stats and last message ids of topics.
@@ -34,7 +35,7 @@ struct TopicStatsRoutes {
     routes.get("\(one)/internalStats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "partitioned-internalStats", services)
-      var stats: TopicInternalStats = try await services.broker.statistics.topicInternalStats(topic)
+      var stats: TopicInternalStats = try await AdminMessageIDs(for: request, services).internalStats(of: topic)
       guard domain == .persistent else { return try .json(NonPersistentInternalStats(stats)) }
       if try request.flag("metadata") { try await addLedgerMetadata(to: &stats) }
       return try .json(stats)
@@ -44,7 +45,7 @@ struct TopicStatsRoutes {
       let metadata = try await services.partitionedTopic(topic)
       var stats: [String: TopicInternalStats] = [:]
       try await services.forEachPart(of: topic) { part in
-        stats[part.description] = try await services.broker.statistics.topicInternalStats(part)
+        stats[part.description] = try await AdminMessageIDs(for: request, services).internalStats(of: part)
       }
       return try .json(PartitionedTopicInternalStats(metadata: metadata, partitions: stats))
     }
@@ -59,7 +60,7 @@ struct TopicStatsRoutes {
     routes.get("\(one)/lastMessageId", needs: .consume) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "lastMessageId of a partition", services)
-      return try .json(MessageIDBody(try await services.broker.messages.lastMessageID(of: topic)))
+      return try .json(MessageIDBody(try await AdminMessageIDs(for: request, services).last(of: topic)))
     }
     routes.put("\(one)/backlogSize", needs: .consume) { request in
       let from = try request.json(MessageIDBody.self, "message id")
@@ -78,12 +79,13 @@ struct TopicStatsRoutes {
     guard let client = services.sources.storage?.ledgers else { return }
     for index in stats.ledgers.indices where stats.ledgers[index].bookkeeperDeleted != true {
       do {
-        let ledger: LedgerSummary = try await LedgerOperator(client: client).show(stats.ledgers[index].ledgerId)
+        let id: Int64 = stats.ledgers[index].ledgerId % LedgerNumbers.end
+        let ledger: LedgerSummary = try await LedgerOperator(client: client).show(id)
         stats.ledgers[index].metadata =
           "LedgerMetadata{ensembleSize=\(ledger.ensembleSize), writeQuorumSize=\(ledger.writeQuorumSize), "
           + "ackQuorumSize=\(ledger.ackQuorumSize), state=\(ledger.state)}"
       } catch LedgerError.noSuchLedger {
-        // It was trimmed or offloaded meanwhile.
+        // It was trimmed or offloaded meanwhile, or belongs to the messages' origin.
       }
     }
   }

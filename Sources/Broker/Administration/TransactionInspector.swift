@@ -29,9 +29,10 @@ package struct TransactionInspector: Sendable {
     }
   }
 
-  package func state(of position: Position, batchIndex: Int?, for subscription: String, on name: TopicName)
+  package func state(of id: Position, batchIndex: Int?, for subscription: String, on name: TopicName)
     async throws -> PositionState
   {
+    let position: Position = try await SharedIDReports(broker).position(of: id, in: name) ?? id
     let state: PositionState? = try await broker.topics.existingTopic(name).perform { topic in
       guard let found: Subscription = topic.subscriptions[subscription] else { return nil }
       if position <= found.markDelete { return .acknowledged }

@@ -58,6 +58,9 @@ package struct PeerResponder: Sendable {
     case .exists: return try await broker.catalog.exists(name)
     case .terminate: return try await broker.operations.terminateTopic(name)
     case .stats(let options): return try await broker.statistics.topicStats(name, options)
+    case .sharedInternalStats:
+      if let stats = try await SharedIDReports(broker).internalStats(of: name) { return stats }
+      return try await broker.statistics.topicInternalStats(name)
     case .internalStats: return try await broker.statistics.topicInternalStats(name)
     case .subscriptions(let onlyDurable):
       return try await broker.subscriptions.subscriptions(of: name, onlyDurable: onlyDurable)

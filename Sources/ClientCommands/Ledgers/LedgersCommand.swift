@@ -21,13 +21,16 @@ struct LedgersCommand: AsyncParsableCommand {
 /// One ledger, and the region that has it.
 struct LedgerTarget: ParsableArguments {
   @OptionGroup var options: AdminOptions
-  @Argument(help: "Ledger id.") var ledger: Int64
+  @Argument(help: ArgumentHelp("Ledger id.", valueName: "ledger")) private var given: Int64
+
+  /// Without the failover epoch that clients see in the high bits.
+  var ledger: Int64 { given % (1 << 53) }
 
   func validate() throws {
-    guard ledger >= 0 else { throw ValidationError("invalid ledger id \(ledger)") }
+    guard given >= 0 else { throw ValidationError("invalid ledger id \(given)") }
   }
 
-  var query: [(String, String)] { [("ledger_id", "\(ledger)")] }
+  var query: [(String, String)] { [("ledger_id", "\(given)")] }
 
   /// The ledger's metadata.
   func summary(_ session: AdminSession) async throws -> JSONValue {

@@ -61,6 +61,7 @@ extension ClientSettings {
     }
     let connection: [String?] = [
       "# A properties file. Pass it to setProperties of the PulsarSource and PulsarSink builders.",
+      "# Flink stores message IDs. Keep them through failovers with `meridian failover run --message-ids shared`.",
       "pulsar.client.serviceUrl: \(SourceText.property(url))",
       trustFile.map { "pulsar.client.tlsTrustCertsFilePath: \(SourceText.property($0))" },
       trustFile == nil ? nil : "pulsar.client.tlsHostnameVerificationEnable: true",

@@ -104,9 +104,10 @@ extension Topic {
     return all
   }
 
-  /// What the admin API reports of the topic's storage.
-  package func internalStats() async throws -> TopicInternalStats {
-    try await onLoop { topic in
+  /// What the admin API reports of the topic's storage. With a numbering, the ledgers end at the last message ID.
+  package func internalStats(shownBy numbering: MessageNumbering? = nil) async throws -> TopicInternalStats {
+    let last: MessageIDData? = numbering == nil ? nil : try await lastMessageID(through: quorumEnd())
+    return try await onLoop { topic in
       var stats = TopicInternalStats()
       let log = topic.log.internalStats
       stats.entriesAddedCounter = log.entriesAddedCounter
@@ -128,6 +129,10 @@ extension Topic {
       stats.cursors = log.cursors.mapValues { CursorInternalStats($0) }
       stats.properties = log.properties
       stats.compactedLedger = topic.compactor.ledger
+      if let numbering, let last {
+        let end = Position(ledgerID: last.ledgerID, entryID: last.entryID)
+        ShownStorage(numbering: numbering, runs: topic.shownRuns(numbering, through: end)).apply(to: &stats)
+      }
       return stats
     }
   }
