@@ -66,6 +66,9 @@ struct SeriesRecord: Codable, Equatable, Sendable {
       status.problem =
         "no round has finished for \((nowMs - roundAtMs) / 1000) s; check the store and the leader broker"
     }
+    if status.problem == nil, let endMs = status.windowEndMs, endMs - nowMs > BackupStatus.settlingMs {
+      status.problem = "the window ends \((endMs - nowMs) / 1000) s in the future; check the brokers' clocks"
+    }
     status.holes = progress.coverage.holes.suffix(Self.shownHoles).map { hole in
       BackupStatus.Hole(
         fromMs: hole.afterMs, untilMs: windows.first { $0.throughMs > hole.afterMs }?.fromMs, reason: hole.reason)

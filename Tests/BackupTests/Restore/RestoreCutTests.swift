@@ -155,4 +155,22 @@ import Testing
     // The manifest, the index twice, and the entries.
     #expect(series.objects.takeRequests().count { $0 != .list } == 4)
   }
+
+  @Test(arguments: [("t", "t-partition-0"), ("t-partition-0", "t"), ("t", "t")])
+  func aSuccessorReplacesATopicWhoseDeletionIsDatedLate(oldName: String, newName: String) async throws {
+    var series = try ScriptedSeries()
+    var (old, new) = (try ScriptedLog(oldName, id: 2), try ScriptedLog(newName))
+    (old.createdAtMs, new.createdAtMs) = (1300, 1200)
+    old.add("old", at: 1300)
+    series.save(&old, at: 1400)
+    try await series.endRound(at: 1000)
+    series.deletions = [SavedDeletion(topic: old.id, atMs: 1600)]
+    new.add("new", at: 1250)
+    series.save(&new, at: 2000)
+    try await series.endRound(at: 2000)
+
+    let restored = try await series.restore(at: 1500)
+    #expect(restored.labels == [newName: ["new"]])
+    #expect(try restored.cut.topics().map(\.partitions) == [newName == "t" ? 0 : 1])
+  }
 }

@@ -121,6 +121,18 @@ struct SeriesProgressTests {
     #expect(setBack == [false, true] && ahead == [false, false, true])
   }
 
+  @Test func aWindowThatWaitsForTheClockIsAProblem() throws {
+    var series: Series = .open
+    series.round(at: 500_000)
+    var record = SeriesRecord(series: "ab", nowMs: 500_000)
+    record.progress = series.progress
+    let policy = BackupPolicy(to: BackupLocation("s3://b"), keyFile: "/k")
+    let problems = try [496_000, 400_000].map {
+      record.status(of: try NamespaceName("a/b"), policy, intervalMs: 1000, nowMs: $0).problem
+    }
+    #expect(problems == [nil, "the window ends 100 s in the future; check the brokers' clocks"])
+  }
+
   @Test func noticesAClockThatWasSetBack() {
     var series: Series = .open
     series.round(at: 500_000)

@@ -33,11 +33,16 @@ struct RestoreCheck {
     seen.contains(times.lowerBound) && seen.contains(times.upperBound)
   }
 
+  /// A message that was saved well before the time is restored, even if a fast clock has stamped it.
+  private func isLater(_ message: SeenMessage) -> Bool {
+    message.content.stampMs > atMs + max(0, 2 * watch.chronicle.skewMs - Self.subscriptionLeadMs)
+  }
+
   private func surplus(in copy: Chronicle.Log) -> String? {
     for message in copy.messages {
       if !message.content.regions.isEmpty { return "has \(message), which is for \(message.content.regions)" }
       // Transactions reach beyond the cut.
-      if message.content.stampMs > atMs, message.number ?? 0 < History.firstPosting {
+      if isLater(message), message.number ?? 0 < History.firstPosting {
         return "has the later \(message)"
       }
       guard let count = message.content.chunks else { continue }
@@ -118,7 +123,7 @@ struct RestoreCheck {
       let ranked: [SeenMessage] = writes.sorted { $0.epoch < $1.epoch }
       guard let winner = ranked.lastIndex(where: wasStored) else { continue }
       let isAllowed: Bool = ranked[winner...].contains { write in
-        table[key].map { $0.content == write.content } ?? (write.isDeletion && write.content.stampMs <= atMs)
+        table[key].map { $0.content == write.content } ?? (write.isDeletion && !isLater(write))
       }
       guard isAllowed else { return "has \(table[key]?.description ?? "no value") instead of \(ranked[winner])" }
       tally.note(backup: .table)

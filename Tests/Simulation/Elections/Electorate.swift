@@ -47,9 +47,9 @@ final class Electorate: @unchecked Sendable {
   func disable() throws {
     let end: NIODeadline = stage.now + .seconds(30)
     while let absent = try run(.disable, for: [Witness.topic.namespace], as: "disable automatic failover")
-      .flatMap(\.unreachable.keys).min()
+      .flatMap({ Array($0.unreachable.keys) + $0.voters.keys }).min()
     {
-      guard stage.now < end else { throw Violation("`disable` does not reach \(absent)") }
+      guard stage.now < end else { throw Violation("`disable` leaves the vote of \(absent)") }
       try stage.wait(.seconds(1))
     }
   }

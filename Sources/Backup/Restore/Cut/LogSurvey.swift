@@ -38,6 +38,8 @@ struct LogSurvey: Sendable {
   private var reached: Position = .earliest
   private var firstGap: Position?
   private(set) var schemas: SchemaSurvey = .init()
+  /// The first one that has a state of this log.
+  private(set) var firstManifest: Int64?
   /// The first run that may have an entry after the cut.
   private(set) var tail: (after: Position, manifest: Int64)?
   /// The cut ends here at the latest.
@@ -50,6 +52,7 @@ struct LogSurvey: Sendable {
   mutating func add(_ state: SavedTopicState, at place: RoundPlace) {
     let snapshot = Snapshot(state: state, place: place)
     let isEarlier: Bool = state.atMs <= atMs || place.isPast || place.isDuringBase && current == nil
+    firstManifest = min(firstManifest ?? .max, place.manifest)
     withdrawals.formUnion(state.withdrawn)
     if let saved = state.schemas { schemas.add(saved, of: place.manifest, isEarlier: isEarlier) }
     guard isEarlier else {

@@ -69,13 +69,21 @@ struct SeriesSurvey: Sendable {
   /// The log that each name had at the time.
   /// - Parameter extended: logs that restored transactions need, even if they were created later.
   func existingLogs(extended: Set<SavedTopicID>) -> [TopicName: SavedTopicID] {
-    func rank(_ id: SavedTopicID) -> (Int, Int64, Int64) {
-      (logs[id]?.wasCreated == true ? 1 : 0, logs[id]?.state?.createdAtMs ?? 0, id.id)
+    func rank(_ id: SavedTopicID) -> (Int, Int64, Int64, Int64) {
+      let log: LogSurvey? = logs[id]
+      return (log?.wasCreated == true ? 1 : 0, log?.firstManifest ?? 0, log?.state?.createdAtMs ?? 0, id.id)
+    }
+    func latest(of ids: [SavedTopicID], by name: (SavedTopicID) -> TopicName) -> [TopicName: SavedTopicID] {
+      Dictionary(ids.map { (name($0), $0) }) { rank($0) > rank($1) ? $0 : $1 }
     }
     let existing: [SavedTopicID] = logs.keys.filter {
       scope.includes($0.name) && !deleted.contains($0) && (logs[$0]?.wasCreated == true || extended.contains($0))
     }
-    return Dictionary(existing.map { ($0.name, $0) }) { rank($0) > rank($1) ? $0 : $1 }
+    // A topic's successor proves its deletion, even if another broker's clock has dated that later.
+    let newest: [TopicName: SavedTopicID] = latest(of: existing, by: \.name.partitionedTopic)
+    return latest(of: existing, by: \.name).filter { name, id in
+      extended.contains(id) || (name.partition == nil) == (newest[name.partitionedTopic]?.name.partition == nil)
+    }
   }
 
   var catalogNames: Set<TopicName> { Set(earlier.keys) }
