@@ -8,6 +8,8 @@ import TopicLog
 final class NumberingKeeper: @unchecked Sendable {
   private var index: RunIndex
   private var scan: Task<Bool, any Error>?
+  /// The epoch since which the messages need too many rows. The caller of that scan may have stopped waiting.
+  private var refusedEpoch: Int?
   private var derived: (epoch: Int, sinceMs: Int64, numbering: Task<MessageNumbering, any Error>)?
 
   init(_ index: RunIndex) { self.index = index }
@@ -40,7 +42,7 @@ final class NumberingKeeper: @unchecked Sendable {
     let keeper: NumberingKeeper =
       topic.numberingKeeper.flatMap { $0.index.isAbandoned ? nil : $0 }
       ?? NumberingKeeper(RunIndex(after: topic.writer.position, logEpoch: topic.writer.logEpoch))
-    keeper.index.usedInEpoch = epoch
+    if keeper.index.usedInEpoch != epoch { (keeper.index.usedInEpoch, keeper.refusedEpoch) = (epoch, nil) }
     topic.numberingKeeper = keeper
     return keeper
   }
@@ -49,12 +51,15 @@ final class NumberingKeeper: @unchecked Sendable {
   func extend(to epoch: Int, in topic: Topic) async throws -> Bool {
     // Whoever began the other scan gets its error.
     while let scan, !index.covers(epoch) { _ = await scan.result }
-    guard !index.covers(epoch), !index.isAbandoned else { return !index.isAbandoned }
+    guard !index.covers(epoch), !index.isAbandoned, refusedEpoch != epoch else { return index.covers(epoch) }
     let task: Task<Bool, any Error> = Task(on: topic.eventLoop) { [self] in
       defer { scan = nil }
       let earlier: RunIndex = try await RunScan(topic: topic).index(
         since: epoch, through: index.after, limit: RunIndex.maximumRows)
-      guard earlier.rows.count + index.rows.count <= RunIndex.maximumRows else { return false }
+      guard earlier.rows.count + index.rows.count <= RunIndex.maximumRows else {
+        refusedEpoch = epoch
+        return false
+      }
       index.prepend(earlier, since: epoch)
       topic.snapshots.markChanged()
       topic.logger.debug("indexed the message IDs", metadata: ["since": "\(epoch)", "rows": "\(index.rows.count)"])
@@ -145,6 +150,7 @@ final class NumberingKeeper: @unchecked Sendable {
       metadata: ["epoch": "\(home.epoch)", "inherited": "\(inherited)", "last": "\(Array(complete.rows.suffix(8)))"])
     if let shared = MessageNumbering(complete, through: inherited, epoch: home.epoch, series: series) { return shared }
     topic.logger.error("several regions have published in one failover epoch; the topic shows local message IDs")
+    try await topic.marks.save(.foreignMessage)
     return MessageNumbering(ClientMessageIDs(epoch: Int64(home.idEpoch)))
   }
 }

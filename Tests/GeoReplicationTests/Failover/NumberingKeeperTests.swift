@@ -111,7 +111,7 @@ import TopicLog
       #expect(try await savedIndex(of: eu)?.isAbandoned == true)
       #expect(try await ids(in: eu) == issued)
       await eventually {
-        try await eu.region.broker.context.policies.policies(for: mesh.namespace)?.seriesMark(in: "eu")?.reason
+        try await eu.region.broker.context.policies.policies(for: mesh.namespace).seriesMark(in: "eu")?.reason
           == .indexFull
       }
     }
