@@ -34,6 +34,7 @@ def test_the_plan_finds_what_would_stop_clients_and_run_refuses(sites):
         plan = json.loads(cli(sites, "failover plan acme/plain --to eu --json", code))
         found = {(one["severity"], one["code"]): one["items"] for one in plan["findings"]}
         assert found.pop(("warning", "credentials"), None) is not None
+        assert found.pop(("notice", "messageIds"), None) is not None
         return found
 
     cli(sites, "join us eu --namespace acme/plain")

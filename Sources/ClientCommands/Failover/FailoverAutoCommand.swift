@@ -25,7 +25,7 @@ struct FailoverAutoCommand: ParsableCommand {
         about warnings. Returns when the active region has its lease and a standby is
         eligible. From then on, an active region that reaches neither other voter stops
         serving. An interrupted command can be repeated. Options that are omitted are
-        turned off, but the witness is kept.
+        turned off, but the witness and the choice of message IDs are kept.
 
         Turns on the replication of subscriptions and, with three regions, relays,
         where those policies are unset.
@@ -50,12 +50,13 @@ struct FailoverAutoCommand: ParsableCommand {
     var allowLoss: Bool = false
     @Flag(help: "Return to the --active region with a planned failover when it has been healthy for ten minutes.")
     var failBack: Bool = false
+    @OptionGroup var messageIDs: MessageIDOption
     @OptionGroup var options: Options
 
     func run() async throws {
       var settings: AutoFailoverOperation.Settings = AutoFailoverOperation.Settings(active: active, witness: witness)
       (settings.observes, settings.continuesAlone) = (observe, continueAlone)
-      (settings.allowsLoss, settings.failsBack) = (allowLoss, failBack)
+      (settings.allowsLoss, settings.failsBack, settings.messageIDs) = (allowLoss, failBack, messageIDs.choice)
       try await options.run(.enable(settings), of: NamespaceName(namespace.name))
     }
   }

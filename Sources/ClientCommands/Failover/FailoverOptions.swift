@@ -54,6 +54,19 @@ struct FailoverScope: ParsableArguments {
   }
 }
 
+extension MessageIDChoice: ExpressibleByArgument {}
+
+/// `--message-ids`.
+struct MessageIDOption: ParsableArguments {
+  @Option(
+    name: .customLong("message-ids"),
+    help: ArgumentHelp(
+      "Whether failovers keep message IDs (shared) or change them (local).",
+      discussion: "Changing the choice renumbers once. Default: the stored choice, which is local at first.",
+      valueName: "choice"))
+  var choice: MessageIDChoice?
+}
+
 /// The options that `plan` and `run` share.
 struct FailoverTarget: ParsableArguments {
   @Option(help: ArgumentHelp("Region or context that becomes the active region.", valueName: "region")) var to: String
@@ -73,6 +86,7 @@ struct FailoverTarget: ParsableArguments {
       valueName: "token-file"))
   var application: PathArgument?
   @Flag(help: "Treat warnings as problems. They never stop a forced failover.") var strict: Bool = false
+  @OptionGroup var messageIDs: MessageIDOption
 
   func operations(
     _ scope: FailoverScope, in mesh: FailoverMesh, configure: (inout FailoverOperation) -> Void = { _ in }
@@ -91,7 +105,7 @@ struct FailoverTarget: ParsableArguments {
     return namespaces.map { namespace in
       var operation: FailoverOperation = FailoverOperation(namespace, to: target.name, in: mesh)
       (operation.isForced, operation.serviceURLs) = (force, serviceURLs)
-      (operation.isStrict, operation.application) = (strict, credential)
+      (operation.isStrict, operation.application, operation.messageIDs) = (strict, credential, messageIDs.choice)
       operation.onPlanWait = { ProgressLine.update($0) }
       configure(&operation)
       return operation

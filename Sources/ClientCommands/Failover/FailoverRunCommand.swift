@@ -18,8 +18,12 @@ struct FailoverRunCommand: AsyncParsableCommand {
       Reports how many producers and consumers left, and how many arrived. `meridian lag`
       and `meridian doctor` warn until all have arrived.
 
+      To change --message-ids without moving the clients, specify the active region. The
+      command then exits 1 if the regions cannot share IDs.
+
       Examples:
         meridian failover run acme/orders --to eu
+        meridian failover run acme/orders --to us --message-ids shared
         meridian failover run --all --to eu --force --yes
       """)
 
@@ -81,7 +85,8 @@ struct FailoverRunCommand: AsyncParsableCommand {
     if !yes {
       let what = plans.count == 1 ? "\(plans[0].namespace)" : "\(plans.count) namespaces"
       let risk = target.force ? ", without the messages that are at risk" : ""
-      try Confirmation.ask(for: plans[0].to, "All clients of \(what) will move to \(plans[0].to)\(risk)", or: "--yes")
+      let verb: String = plans.allSatisfy { $0.home.region == $0.to && $0.messageIDs.changes } ? "reconnect" : "move"
+      try Confirmation.ask(for: plans[0].to, "All clients of \(what) will \(verb) to \(plans[0].to)\(risk)", or: "--yes")
     }
     let ended: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
     let interrupt = LastWord(grace: .zero) {
@@ -106,5 +111,12 @@ struct FailoverRunCommand: AsyncParsableCommand {
     }
     interrupt.leaveToCommand()
     try scope.report(counted, of: plans.map(\.namespace), json: options.json)
+    guard target.messageIDs.choice == .shared else { return }
+    // A failover that has moved the clients has succeeded, whatever became of the IDs.
+    let failures: [String] = try zip(plans, counted).compactMap { plan, result in
+      guard plan.home.region == plan.to, try result.get().messageIDs?.meetsChoice == false else { return nil }
+      return "\(plan.namespace): failed to share message IDs. The next planned failover tries again."
+    }
+    guard failures.isEmpty else { throw CommandFailure(lines: failures) }
   }
 }

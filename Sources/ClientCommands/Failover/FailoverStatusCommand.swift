@@ -11,8 +11,9 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     commandName: "status", abstract: "Show the active region of a namespace, and any failover in progress.",
     discussion: """
       Also shows what each region does with clients, which differs while a region has
-      not heard of a failover. With automatic failover, shows what each voter knows,
-      and the latest decisions. The exit code does not depend on what is found.
+      not heard of a failover, and whether a failover would keep the message IDs. With
+      automatic failover, shows what each voter knows, and the latest decisions.
+      The exit code does not depend on what is found.
 
       Example: meridian failover status acme/orders
       """)
@@ -25,6 +26,8 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     let unreachable: [String: String]
     /// Nil if no region has a vote.
     let auto: AutoFailoverStatus?
+    /// Nil if only a witness answers.
+    var messageIds: MessageIDStatus?
   }
 
   @Argument(help: "Namespace, as tenant/namespace (default: all replicated namespaces).")
@@ -66,7 +69,8 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     return surveys.enumerated().map { index, survey in
       Status(
         namespace: namespaces[index], home: survey.home, regions: survey.states.mapValues(\.home),
-        unreachable: survey.unreachable, auto: elections[index])
+        unreachable: survey.unreachable, auto: elections[index],
+        messageIds: MessageIDStatus(of: namespaces[index], survey))
     }
   }
 
@@ -92,6 +96,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
       notes.append("To finish: meridian failover run \(status.namespace) --to \(target)")
       notes.append("To abandon: meridian failover cancel \(status.namespace)")
     }
+    notes += status.messageIds?.lines ?? []
     return ["\(status.namespace): \(status.home.statusText)"] + table.lines(tables.layout) + notes
       + status.home.takeoverLines(status.namespace, hasVoters: status.auto != nil)
       + (status.auto?.lines(TableLayout(width: tables.layout.width)) ?? [])

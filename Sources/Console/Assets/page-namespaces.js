@@ -28,6 +28,7 @@ export function namespacePage({ namespace }) {
       tiles(
         ["Regions", regions.join(", ")],
         failover && ["Active region", failover.region ?? "All", failover.region && `since ${format.time(failover.sinceMs)}`],
+        failover?.sharedMessageIds && ["Message IDs", failover.sharedMessageIds.series ? "Shared" : "Not shared", failover.sharedMessageIds.setback?.text],
         ["Highest lag", lagFigure(lag, format.seconds, "behindSeconds")],
         ["Backlog in messages", lagFigure(lag, format.count, "behindMessages")],
         quorum && ["Replication quorum", format.counted(quorum.regions, "region")]),

@@ -31,13 +31,16 @@ struct MeshProvisioner {
     try await inEachRegion { try await setSync($0, $1) }
   }
 
-  /// Sets grants, policies, limits and sync as `meridian mesh apply` does. Elections wait until the links are up.
+  /// Sets grants, policies, limits and sync as `meridian mesh apply` does. Activations wait until the links are up.
   private func applyDeclarations() async throws {
     let identity: AdminIdentity = MeshTokens(in: directory).identity
     let members: MeshMembers = try await MeshMembers(
       connecting: topology.members.map { ($0.name, $0.endpoint(as: identity)) }, group: group)
     var spec: MeshSpec = try topology.local.spec()
-    for index in spec.namespaces.indices { spec.namespaces[index].elections = nil }
+    for index in spec.namespaces.indices {
+      spec.namespaces[index].elections = nil
+      spec.namespaces[index].messageIDs = nil
+    }
     var operation: ApplyOperation = ApplyOperation(spec, in: members)
     operation.joins = false
     let plan: ApplyPlan = try await operation.plan()

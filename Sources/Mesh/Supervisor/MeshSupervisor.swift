@@ -161,6 +161,8 @@ public actor MeshSupervisor {
       try writeContext()
       try await waitUntilLinked(progress)
       try await elections.enable()
+      try await MeshMessageIDs(topology: topology, identity: directory.operatorIdentity, group: group)
+        .apply(progress: progress)
     } catch {
       await MeshProcess.stop(state.processes.filter { started.contains($0.key) })
       for name in started { state.processes[name] = nil }

@@ -71,6 +71,7 @@ extension Topology {
     var wanted: MeshSpec.Namespace = MeshSpec.Namespace(try NamespaceName(namespace.name))
     (wanted.syncsPolicies, wanted.sharesCredentials) = (namespace.syncPolicies, namespace.shareCredentials)
     (wanted.relays, wanted.elections) = (namespace.relay, elections(of: namespace, naming: cluster))
+    wanted.messageIDs = namespace.messageIDSetup(naming: cluster)
     wanted.relay = relayTopology(of: namespace).map { relay in
       RelayTopology(links: Dictionary(relay.links.map { (cluster($0), $1.map(cluster).sorted()) }) { one, _ in one })
     }

@@ -108,6 +108,8 @@ public struct Topology: Sendable, Equatable {
     public var replicationBacklogLimit: BacklogLimit?
     /// Automatic failover; nil leaves the setting as it is.
     public var autoFailover: AutoFailover?
+    /// Nil keeps the stored choice.
+    var messageIDs: MessageIDChoice?
     /// Whether the regions accept each other's application credentials; nil leaves the setting as it is.
     var shareCredentials: Bool?
     /// Whether the file has the key `deduplication`.
@@ -118,6 +120,12 @@ public struct Topology: Sendable, Equatable {
     var sections: Set<SettingSection> = []
     /// By region.
     var overrides: [String: Override] = [:]
+
+    /// Nil if the file does not say.
+    func messageIDSetup(naming cluster: (String) -> String = { $0 }) -> MessageIDSetup? {
+      guard let messageIDs, let first = regions.first else { return nil }
+      return MessageIDSetup(messageIDs, firstRegion: cluster(first))
+    }
 
     /// Whether what is published in one region is sent to another.
     func flows(from source: String, to target: String) -> Bool {

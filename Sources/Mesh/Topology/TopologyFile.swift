@@ -294,7 +294,7 @@ public struct TopologyFile {
       allowed: [
         "regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize", "syncPolicies",
         "replicateSubscriptions", "replicationQuorum", "relay", "replicationBacklogLimit", "autoFailover",
-        "shareCredentials", "overrides",
+        "messageIds", "shareCredentials", "overrides",
       ] + SettingSection.allCases.map(\.rawValue))
     var deduplication = false
     if let flag = values["deduplication"] {
@@ -340,8 +340,19 @@ public struct TopologyFile {
       namespace.replicationQuorum = try quorum(node, of: namespace, topology)
     }
     if let node = values["autoFailover"] { namespace.autoFailover = try autoFailover(node, of: namespace, topology) }
+    if let node = values["messageIds"] { namespace.messageIDs = try messageIDs(node, of: namespace) }
     if isForApply { try checkLinks(of: namespace, node, topology) }
     return namespace
+  }
+
+  private func messageIDs(_ node: YAMLNode, of namespace: Topology.Namespace) throws -> MessageIDChoice? {
+    let choice: MessageIDChoice? = try nodes.value(node, "messageIds") { text throws(InputError) in
+      MessageIDChoice(rawValue: try WordText.read(text, of: MessageIDChoice.allCases.map(\.rawValue)))
+    }
+    guard choice != .shared || Set(namespace.regions).count > 1 else {
+      throw nodes.fail(node, "`messageIds: shared` needs a namespace with at least two regions")
+    }
+    return choice
   }
 
   private func readSettings(

@@ -12,6 +12,7 @@ extension Finding {
     /// A rebuilt region does not admit clients yet.
     case closed
     case restore
+    case messageIDs = "messageIds"
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic

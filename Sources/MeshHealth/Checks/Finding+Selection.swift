@@ -12,7 +12,7 @@ extension [Finding] {
       onlyNamespaces ? .namespaceLag : .linkLag, .report, .epochs, .canary, .certificate, .certificateRenewal, .gap,
       .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
-      .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup)
+      .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs)
     return counted.map(\.severity.verdict).max() ?? .ok
   }
 

@@ -35,7 +35,7 @@ package struct EpochShortage: Encodable, Sendable, Equatable {
   }
 }
 
-/// Checks that the message IDs which clients see can keep rising.
+/// Checks that the message IDs which clients see can keep rising, and that shared ones survive a failover.
 struct MessageIDChecks {
   /// Until then, the consumer may just be slow.
   private static let stalledSeconds: Int64 = 30
@@ -49,7 +49,7 @@ struct MessageIDChecks {
         .epochs, $0.epochsLeft == 0 ? .critical : .warning, of: .init(namespace: $0.namespace), $0.text,
         remedy: $0.remedy, headline: $0.text)
     }
-    return epochs
+    return epochs + lag.renumberings.map(\.finding)
       + statuses.flatMap { status in (status.stalledConsumers ?? []).map { finding($0, in: status.region) } }
   }
 

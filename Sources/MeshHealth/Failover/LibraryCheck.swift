@@ -35,8 +35,15 @@ struct LibraryCheck {
     readiness.sources.flatMap { (region: String, observation: Readiness.Observation) -> [String] in
       guard case .topics(let facts) = observation else { return [] }
       return (facts.libraries ?? []).filter { condition($0, ClientLibrary(version: $0.version)) }.map {
-        "\($0.version)\($0.role.map { " as \($0)" } ?? "") on \($0.topic) in \(region)"
+        $0.text(in: region)
       }
     }
+  }
+}
+
+extension ConnectedLibrary {
+  /// As an item of a finding.
+  package func text(in region: String) -> String {
+    "\(version)\(role.map { " as \($0)" } ?? "") on \(topic) in \(region)"
   }
 }

@@ -22,6 +22,7 @@ public struct LagDocument: Encodable, Sendable {
   let retentionNotices: [RetentionNotice]
   let withheld: [WithheldNotice]?
   let epochShortages: [EpochShortage]?
+  let renumberings: [Renumbering]?
   let autoFailover: [AutoFailoverHealth]?
   let blockedRelays: [BlockedRelay]?
   let destinationGaps: [DestinationGaps]?
@@ -42,6 +43,7 @@ public struct LagDocument: Encodable, Sendable {
     namespaces = lag.namespaces
     (losses, silentSources, retentionNotices) = (lag.losses, lag.silentSources, lag.notices)
     epochShortages = lag.epochShortages.isEmpty ? nil : lag.epochShortages
+    renumberings = lag.renumberings.isEmpty ? nil : lag.renumberings
     autoFailover = lag.autoFailover.isEmpty ? nil : lag.autoFailover
     withheld = lag.withheld.isEmpty ? nil : lag.withheld
     blockedRelays = lag.blockedRelays.isEmpty ? nil : lag.blockedRelays

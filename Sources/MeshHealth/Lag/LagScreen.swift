@@ -75,7 +75,7 @@ public struct LagScreen: Sendable {
       lag.losslessTakeover,
       findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
       findings.stalledTopics.first?.headline, findings.canaryHeadline, findings.headline(of: .backup),
-      sentences.headline, subscriptions?.headline,
+      findings.headline(of: .messageIDs), sentences.headline, subscriptions?.headline,
     ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
     let notices: [String] = (subscriptions?.notices ?? []) + sentences.notices
@@ -84,7 +84,7 @@ public struct LagScreen: Sendable {
       escaped(sentences.stalledTopics), escaped(sentences.pauses),
       escaped(sentences.canaries),
       escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
-      escaped(sentences.epochs), escaped(sentences.load),
+      escaped(sentences.epochs), escaped(sentences.messageIDs), escaped(sentences.load),
       escaped(sentences.losses), tables.matrix, tables.links, style.history ? tables.history : [],
       escaped(sentences.gaps), tables.namespaces, subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
       escaped(sentences.backups), escaped(notices),
@@ -110,6 +110,7 @@ public struct LagScreen: Sendable {
     if let canaries = findings.canaryHeadline { parts.append(canaries) }
     if let limitHeadline { parts.append(limitHeadline) }
     if let backup = findings.headline(of: .backup) { parts.append(backup) }
+    if let renumbering = findings.headline(of: .messageIDs) { parts.append(renumbering) }
     if let subscriptions { parts.append(subscriptions.headline) }
     if let takeover = lag.losslessTakeover { parts.insert(takeover, at: 0) }
     return ([verdict.name] + parts).joined(separator: "  ").printable

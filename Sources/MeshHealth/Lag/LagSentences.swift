@@ -89,6 +89,8 @@ struct LagSentences {
 
   var backups: [String] { limited(findings.with(.backup)) { ["BACKUP: \($0.sentences)"] } }
 
+  var messageIDs: [String] { limited(findings.with(.messageIDs)) { ["MESSAGE IDS: \($0.sentences)"] } }
+
   var epochs: [String] { limited(findings.with(.epochs)) { ["EPOCHS: \($0.sentences)"] } }
 
   var load: [String] {

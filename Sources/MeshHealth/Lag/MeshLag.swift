@@ -111,6 +111,7 @@ public struct MeshLag: Sendable, Equatable {
   package var silentSources: [SilentSource] = []
   var routes: [Route] = []
   var epochShortages: [EpochShortage] = []
+  var renumberings: [Renumbering] = []
   var autoFailover: [AutoFailoverHealth] = []
   var blockedRelays: [BlockedRelay] = []
   var destinationGaps: [DestinationGaps] = []
@@ -155,6 +156,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.refusedReplicators = refusedReplicators.filter { Set([$0.from, $0.to]) == [link.from, link.to] }
       copy.autoFailover = autoFailover.filter { $0.voters.contains(link.from) && $0.voters.contains(link.to) }
       copy.backups = []
+      copy.renumberings = []
       copy.notices = notices.filter { $0.region == link.to }
       copy.silentSources = silentSources.filter { $0.from == link.from && $0.to == link.to }
     }
@@ -162,6 +164,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.namespace = namespace
       copy.namespaces.removeAll { $0.lag.namespace != namespace }
       copy.routes.removeAll { $0.namespace != namespace }
+      copy.renumberings.removeAll { $0.namespace != namespace }
       copy.epochShortages.removeAll { $0.namespace != namespace }
       copy.autoFailover.removeAll { $0.namespace != namespace }
       copy.losses.removeAll { $0.namespace != namespace }

@@ -48,7 +48,7 @@ package struct MeshSummary {
       findings.headline(of: .epochs),
       findings.canaryHeadline,
       sentences.blockedRelays.first, findings.with(.gap).atLeast(.notice).worstFirst.first?.text,
-      findings.headline(of: .backup), sentences.certificates.first,
+      findings.headline(of: .backup), sentences.certificates.first, findings.headline(of: .messageIDs),
     ]
     return kinds.compactMap { $0 }
   }

@@ -13,9 +13,7 @@ struct ActiveRegion: Encodable {
     let states: [NamespaceState] = statuses.flatMap(\.namespaces).filter { $0.exists && isShown($0.namespace) }
     var names: [String?: [String]] = [:]
     for (name, copies) in Dictionary(grouping: states, by: \.namespace) {
-      let latest: NamespaceState.Activation? = copies.compactMap(\.active).max {
-        ($0.epoch, $0.sinceMs) < ($1.epoch, $1.sinceMs)
-      }
+      let latest: NamespaceState.Activation? = NamespaceState.Activation.latest(in: copies)
       names[latest?.region, default: []].append(name)
     }
     return names.map { ActiveRegion(region: $0, count: $1.count, namespaces: Array($1.sorted().prefix(listed))) }

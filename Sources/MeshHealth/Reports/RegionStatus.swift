@@ -163,6 +163,10 @@ package struct NamespaceState: Codable, Sendable, Equatable {
     let sinceMs: Int64
 
     package init(_ home: NamespaceHome) { (region, epoch, sinceMs) = (home.region, home.epoch, home.sinceMs) }
+
+    static func latest(in states: some Sequence<NamespaceState>) -> Activation? {
+      states.compactMap(\.active).max { ($0.epoch, $0.sinceMs) < ($1.epoch, $1.sinceMs) }
+    }
   }
 
   package var namespace: String
@@ -186,6 +190,8 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var relay: RelayPosition?
   /// Nil if the namespace has never failed over.
   package var active: Activation?
+  /// Why this region could not keep shared message IDs through a failover; nil if it could, or if they are local.
+  package var renumbering: RenumberingReason?
   /// Nil if a broker has not counted them.
   package var clients: ClientCount?
 

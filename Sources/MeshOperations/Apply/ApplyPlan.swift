@@ -32,6 +32,8 @@ package struct ApplyPlan: OperationPlan {
     case backups
     /// A longer retention applies before the protected data could be trimmed.
     case loosenProtection
+    /// Shared IDs need the final regions and replicated subscriptions, and nothing else needs them.
+    case messageIDs
   }
 
   /// What a step or a problem belongs to.
@@ -62,6 +64,7 @@ package struct ApplyPlan: OperationPlan {
     /// `meridian leave`, with the regions that each region separates from; without a namespace, entirely.
     case leave(NamespaceName?, [String: [String]])
     case elections(NamespaceName, regions: [String], ElectionSetup)
+    case messageIDs(NamespaceName, regions: [String], MessageIDSetup)
   }
 
   struct Step: Sendable {

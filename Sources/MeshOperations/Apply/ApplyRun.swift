@@ -68,6 +68,10 @@ struct ApplyRun {
         reading: regions, others: { others[$0] ?? [] }, namespaces: namespace.map { [$0] } ?? [], countsBacklogs: false)
       try await regions.apply(leave.changes) { _ in }
       for note in leave.notes { progress(.note(note)) }
+    case .messageIDs(let namespace, let regions, let setup):
+      for line in try await setup.apply(to: namespace, in: members.regionSet(regions)) {
+        progress(.note("\(namespace): \(line)"))
+      }
     case .elections(let namespace, let regions, let setup):
       try await setup.apply(to: namespace, in: members.regionSet(regions)) {
         progress(.note("\(namespace): \($0.text)"))

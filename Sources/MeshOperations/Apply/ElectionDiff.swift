@@ -72,11 +72,7 @@ struct ElectionDiff {
 
   private func checkStart(_ policy: ElectionPolicy, _ plan: inout ApplyPlan) {
     view.requireNoFailover(&plan)
-    if view.home?.region == nil, !view.holders.isEmpty, let first = policy.regions.first {
-      plan.report(
-        .warning, "\(name) has no active region yet, so all of its clients will move to \(first)",
-        remedy: "To choose another, first run: meridian failover run \(name) --to REGION")
-    }
+    if let first = policy.regions.first { view.warnOfFirstActivation(in: first, &plan) }
     let extra: Set<String> = Set(view.copies.flatMap { view.extraDestinations($0, in: $1) })
     guard !plan.prunes, !extra.isEmpty else { return }
     plan.report(

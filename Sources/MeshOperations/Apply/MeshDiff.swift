@@ -46,6 +46,7 @@ struct MeshDiff {
       try ReplicationDiff(namespace, mesh: self).addSteps(to: &plan)
       try SettingsDiff(namespace, mesh: self).addSteps(to: &plan)
       ElectionDiff(namespace, mesh: self).addSteps(to: &plan)
+      MessageIDDiff(namespace, mesh: self).addSteps(to: &plan)
     }
     plan.scope = .mesh
     findUndeclaredLinks(&plan)

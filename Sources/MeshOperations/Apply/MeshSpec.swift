@@ -62,6 +62,7 @@ package struct MeshSpec: Sendable {
     /// Set if ``relays`` is true.
     package var relay: RelayTopology?
     package var elections: ElectionSetup?
+    package var messageIDs: MessageIDSetup?
 
     package init(_ name: NamespaceName) { self.name = name }
 

@@ -70,6 +70,7 @@ struct NamespaceExport {
     if copies.contains(where: { $0.issuers.keys.contains(where: names.contains) }) {
       lines.append("shareCredentials: true")
     }
+    if copies.count > 1, copies.compactMap(\.home).max()?.messageIDs == .shared { lines.append("messageIds: shared") }
     guard let policy = holders.compactMap({ $0.vote(on: name) }).first(where: { !$0.isDisabled })?.policy else {
       return lines
     }

@@ -34,6 +34,13 @@ struct NamespaceView {
     plan.report(.critical, "a failover of \(name) is in progress", remedy: "See `meridian failover status \(name)`.")
   }
 
+  func warnOfFirstActivation(in first: String, _ plan: inout ApplyPlan) {
+    guard home?.region == nil, !holders.isEmpty else { return }
+      plan.report(
+        .warning, "\(name) has no active region yet, so all of its clients will move to \(first)",
+        remedy: "To choose another, first run: meridian failover run \(name) --to REGION")
+  }
+
   func missingDestinations(_ copy: MeshSpec.Copy, in region: RegionSnapshot) -> [String] {
     isComplete ? copy.destinations.filter { !region.destinations(of: name).contains($0) } : []
   }

@@ -13,6 +13,7 @@ struct AutoFailoverCourse: Sendable {
     case enrol(ElectionPolicy, active: String)
     case configure(ElectionPolicy, active: String)
     case awaitStandby
+    case choose(MessageIDChoice, active: String)
 
     var text: String {
       switch self {
@@ -26,6 +27,7 @@ struct AutoFailoverCourse: Sendable {
       case .enrol(let policy, _): "Enrol the voters \(policy.voters.joined(separator: ", ")), and test their links"
       case .configure(let policy, _):
         policy.mode == .enforcing ? "Enforce elections, and wait for the lease" : "Observe without failing over"
+      case .choose(let choice, _): "Use \(choice.rawValue) message IDs"
       case .awaitStandby: "Wait until a standby is eligible"
       }
     }
@@ -38,6 +40,8 @@ struct AutoFailoverCourse: Sendable {
   private let namespace: NamespaceName
   /// Whether a step makes every region replicate its subscriptions.
   private(set) var replicatesSubscriptions: Bool = false
+  /// Nil keeps the stored choice.
+  private(set) var messageIDs: MessageIDChoice?
 
   var hasProblems: Bool { findings.contains { $0.severity == .critical } }
 
@@ -144,6 +148,21 @@ struct AutoFailoverCourse: Sendable {
     course.steps += [.configure(policy, active: settings.active), .awaitStandby]
     if absent.isEmpty { course.targetsToCheck = policy.regions.filter { moves || $0 != settings.active } }
     return course
+  }
+
+  /// The step comes last, so that a namespace whose regions cannot share IDs still gets its automatic failover.
+  mutating func choose(_ choice: MessageIDChoice?, active: String, _ survey: FailoverSurvey) {
+    guard let choice, !hasProblems else { return }
+    messageIDs = choice
+    let isBroken: Bool = MessageIDStatus(of: namespace, survey).standbys.values.contains {
+      $0.changes && ($0.reason?.kind != .unconfirmed || survey.home.region != active)
+    }
+    guard choice != survey.home.messageIDs || choice == .shared && isBroken else { return }
+    steps.append(.choose(choice, active: active))
+    guard choice == .shared || survey.home.series != nil else { return }
+    add(
+      .warning, "message IDs will change now, and clients will reconnect",
+      remedy: "First let bounded jobs finish, and stop Spark.")
   }
 
   private mutating func turnOn(

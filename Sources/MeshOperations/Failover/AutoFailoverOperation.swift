@@ -16,6 +16,8 @@ package struct AutoFailoverOperation: MeshOperation {
     package var continuesAlone: Bool = false
     package var allowsLoss: Bool = false
     package var failsBack: Bool = false
+    /// Nil keeps the stored choice.
+    package var messageIDs: MessageIDChoice?
     /// The policies to turn on where they are unset.
     package var policies: [AutoFailoverPolicy] = [.replicateSubscriptions, .relay]
 
@@ -61,11 +63,14 @@ package struct AutoFailoverOperation: MeshOperation {
     }
     let status: AutoFailoverStatus = await voters.status()
     var course: AutoFailoverCourse = .enabling(settings, of: namespace, survey, policies: policies, status)
+    course.choose(settings.messageIDs, active: settings.active, survey)
     for target in course.targetsToCheck {
       var move: FailoverOperation = FailoverOperation(namespace, to: target, in: mesh)
       move.acceptsExemptions = true
       let failover: FailoverPlan = try await move.plan()
-      let remaining: [Finding] = failover.findings.filter {
+      // An election treats message IDs differently from a planned failover, so only the move's own outlook applies.
+      let showsIDs: Bool = target == settings.active && settings.messageIDs == nil
+      let remaining: [Finding] = failover.findings.filter { showsIDs || $0.code != .messageIDs }.filter {
         !course.replicatesSubscriptions || $0.code != .unreplicatedSubscription || $0.severity == .notice
       }
       // Clients move only to the active region now. For a standby, this is a notice in health too.
@@ -98,14 +103,25 @@ package struct AutoFailoverOperation: MeshOperation {
         try await plan.clients.apply(names.map { try change(turningOn: policy, in: $0, election) }) { _ in }
       case .move(let region):
         var move: FailoverOperation = FailoverOperation(namespace, to: region, in: plan.mesh)
-        (move.stepTimeout, move.acceptsExemptions) = (stepTimeout, true)
-        _ = try await move.run { $0.lines.forEach(progress) }
+        (move.stepTimeout, move.acceptsExemptions, move.messageIDs) = (stepTimeout, true, plan.course.messageIDs)
+        try await move.run { $0.lines.forEach(progress) }.messageIDs?.resultLines.forEach(progress)
+      case .choose(let choice, let active):
+        try await choose(choice, active: active).forEach(progress)
+        try await run.awaitStandby()
       case .enrol(let policy, let active): try await run.enrol(policy, active: active)
       case .configure(let policy, let active): try await run.configure(policy, active: active)
       case .awaitStandby: try await run.awaitStandby()
       }
     }
     return await plan.voters.status()
+  }
+
+  private func choose(_ choice: MessageIDChoice, active: String) async throws -> [String] {
+    var setup: MessageIDSetup = MessageIDSetup(choice, firstRegion: active)
+    setup.stepTimeout = stepTimeout
+    do { return try await setup.apply(to: namespace, in: regions) } catch {
+      throw MeshError(lines: ((error as? MeshError)?.lines ?? ["\(error)"]) + ["Automatic failover is enabled."])
+    }
   }
 
   private func change(turningOn policy: AutoFailoverPolicy, in region: String, _ election: ElectionPolicy) throws

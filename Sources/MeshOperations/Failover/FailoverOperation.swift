@@ -26,6 +26,8 @@ package struct FailoverOperation: MeshOperation {
   package var overrules: Bool = false
   /// Whether to run although the namespace has already failed over without a hold, as one of many can have.
   package var toleratesMissedHold: Bool = false
+  /// Nil keeps the stored choice.
+  package var messageIDs: MessageIDChoice?
   package var ignoresProblems: Bool = false
   /// Whether a subscription that was exempted from replication is only a notice.
   var acceptsExemptions: Bool = false
@@ -52,12 +54,16 @@ package struct FailoverOperation: MeshOperation {
   package func plan() async throws -> FailoverPlan {
     try await FailoverPlan(
       namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
-      application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, onWait: onPlanWait)
+      application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, messageIDs: messageIDs, onWait: onPlanWait)
   }
 
   /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.
   package func rejectsWarnings(of plan: FailoverPlan) -> Bool {
-    guard !isStrict else { return plan.hasWarnings }
+    // Otherwise a strict run could never change the choice, which always renumbers.
+    let isIntended: Bool = messageIDs != nil && messageIDs != plan.home.messageIDs && plan.messageIDs.meetsChoice
+    guard !isStrict else {
+      return plan.findings.contains { $0.severity >= .warning && !(isIntended && $0.code == .messageIDs) }
+    }
     let codes: [Finding.Code] = [.clientAddress, .credentials, .application, .unchecked]
     return application != nil && plan.findings.contains { $0.severity >= .warning && codes.contains($0.code) }
   }
@@ -84,7 +90,7 @@ package struct FailoverOperation: MeshOperation {
     let coordinator: FailoverCoordinator = coordinator(of: plan, progress: progress)
     var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
     (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
-    (options.acceptsLoss, options.overrules) = (acceptsLoss, overrules)
+    (options.acceptsLoss, options.overrules, options.messageIDs) = (acceptsLoss, overrules, messageIDs)
     let clients: MovedClients = try await MovedClients(leavingIn: plan, mesh)
     let outcome: FailoverCoordinator.Outcome
     do {
@@ -100,6 +106,7 @@ package struct FailoverOperation: MeshOperation {
       outcome = restored
     }
     var result: FailoverResult = FailoverResult(plan.namespace, outcome)
+    result.messageIDs = MessageIDReport(after: outcome, of: plan)
     result.loss = try await plan.loss(after: outcome, in: mesh)
     if !outcome.missedSurvivors.isEmpty { result.missedSurvivors = outcome.missedSurvivors }
     (result.findings, result.clients) = (plan.findings, clients)

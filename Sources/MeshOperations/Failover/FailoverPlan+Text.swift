@@ -7,10 +7,15 @@ extension FailoverPlan: OperationPlan {
     .draining, .movingSubscriptions, .activating, .redirecting,
   ]
 
-  package var steps: [String] { Self.steps(from: home, to: to) }
+  package var steps: [String] { Self.steps(events, to: to) }
 
   /// The steps as a run reports them.
-  package var progressLines: [String] { Self.events(from: home, to: to).map(text) }
+  package var progressLines: [String] { events.map(text) }
+
+  /// The active region takes all steps too if that starts or ends the sharing of message IDs.
+  private var events: [FailoverCoordinator.Event] {
+    messageIDs.takesEpoch ? Self.numbered : Self.events(from: home, to: to)
+  }
 
   package var clientLines: [String] {
     let urls = address.serviceURLs.joined(separator: " or ")
@@ -36,14 +41,18 @@ extension FailoverPlan: OperationPlan {
     var lines: [String] = ["Failover of \(namespace) to \(to)", "Now: \(home.statusText)"]
     lines += unreachable.map { "Unreachable: \($0): \($1)" }.sorted()
     lines += atRisk.flatMap { $0.lines("At risk in") }
-    lines += clientLines + checkLines.joined()
+    lines += clientLines + messageIDs.planLines + checkLines.joined()
     if let refusal { lines.append("Problem: \(refusal)") }
     lines += findings.flatMap(\.lines)
     return lines + (refusal == nil && !hasWarnings ? ["No problems found. This covers only what was checked."] : [])
   }
 
   package static func steps(from home: NamespaceHome, to target: String) -> [String] {
-    events(from: home, to: target).map { event in
+    steps(events(from: home, to: target), to: target)
+  }
+
+  private static func steps(_ events: [FailoverCoordinator.Event], to target: String) -> [String] {
+    events.map { event in
       let text: String = action(of: event, to: target)
       return text.prefix(1).uppercased() + text.dropFirst()
     }

@@ -10,6 +10,11 @@ import Statistics
 
 /// What a failover of one namespace would do and put at risk: what `meridian failover plan --json` prints.
 package struct FailoverPlan: Encodable, Sendable {
+  private enum CodingKeys: String, CodingKey {
+    case namespace, to, home, address, unreachable, refusal, atRisk, findings, needsCredentials, checked, unchecked
+    case messageIDs = "messageIds"
+  }
+
   package let namespace: NamespaceName
   package let to: String
   package let home: NamespaceHome
@@ -25,6 +30,7 @@ package struct FailoverPlan: Encodable, Sendable {
   package private(set) var needsCredentials: Bool = false
   package private(set) var checked: [String] = []
   package private(set) var unchecked: [PlanCheck] = []
+  package let messageIDs: MessageIDReport
 
   package var hasProblems: Bool { findings.contains { $0.severity == .critical } }
   var hasWarnings: Bool { findings.contains { $0.severity >= .warning } }
@@ -32,11 +38,12 @@ package struct FailoverPlan: Encodable, Sendable {
   /// Changes nothing.
   /// - Parameters:
   ///   - serviceURLs: where clients reach the target, if the operator says so.
+  ///   - choice: nil keeps the stored one.
   ///   - patience: how long a region may make no progress with its unloaded topics. A forced failover does not wait.
   package init(
     _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String],
     application: ClientCredential? = nil, acceptsExemptions: Bool = false, patience: Duration = .seconds(30),
-    onWait: (String) -> Void = { _ in }
+    messageIDs choice: MessageIDChoice? = nil, onWait: (String) -> Void = { _ in }
   ) async throws {
     let survey = try await mesh.survey(of: namespace, around: target.name)
     guard let state = survey.states[target.name] else {
@@ -46,6 +53,13 @@ package struct FailoverPlan: Encodable, Sendable {
     let current = survey.home.region == target.name ? survey.home.address : nil
     address = try (current ?? state.clientAddress(seenFrom: target.client.endpoint)).replacing(serviceURLs)
     do { try survey.check(to: to, isForced: isForced) } catch { refusal = Self.explain(error, namespace) }
+    var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
+    (options.isForced, options.messageIDs) = (isForced, choice)
+    let ids: MessageIDPlan = await mesh.coordinator(of: namespace, around: target.name)
+      .messageIDPlan(to: target.name, options, survey: survey)
+    messageIDs = MessageIDReport(
+      ids.outlook, choice: choice ?? survey.home.messageIDs, takesEpoch: ids.takesEpoch, of: namespace, in: target.name)
+    refusal = refusal ?? ids.refusal
 
     let settings: [String: String] = try await target.client.settings()
     let tenant: TenantInfo = try await target.client.get(AdminPath.pulsar(["tenants", namespace.tenant]))
@@ -102,7 +116,8 @@ package struct FailoverPlan: Encodable, Sendable {
       application: application, group: mesh.group)
     let checks: [PlanCheck] =
       await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
-    findings = (situation.findings + checks.flatMap(\.findings)).worstFirst
+    let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection).findings
+    findings = (situation.findings + checks.flatMap(\.findings) + renumbering).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
   }
 

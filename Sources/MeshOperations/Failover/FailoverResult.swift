@@ -4,6 +4,11 @@ import MeshHealth
 
 /// What `run`, `cancel` or `release` did with one namespace.
 package struct FailoverResult: Encodable, Sendable {
+  private enum CodingKeys: String, CodingKey {
+    case namespace, home, unconfirmed, uncollected, missedSurvivors, error, loss, clients, findings
+    case messageIDs = "messageIds"
+  }
+
   package let namespace: NamespaceName
   package private(set) var home: NamespaceHome?
   /// The regions that have not confirmed the change, with the reasons.
@@ -16,6 +21,7 @@ package struct FailoverResult: Encodable, Sendable {
   /// What a forced failover left behind.
   package internal(set) var loss: [FailoverRisk]?
   package internal(set) var clients: MovedClients?
+  package internal(set) var messageIDs: MessageIDReport?
   var findings: [Finding]?
 
   init(_ namespace: NamespaceName, _ outcome: FailoverCoordinator.Outcome) {
@@ -37,6 +43,7 @@ package struct FailoverResult: Encodable, Sendable {
     }
     lines += (loss ?? []).flatMap { $0.lines("Left behind in") }
     lines += home.takeoverLines(namespace)
+    lines += messageIDs?.resultLines ?? []
     lines += clients?.lines ?? []
     // Producers are still stopped, so this must be the last thing that the operator reads.
     return lines + (findings ?? []).filter { $0.code == .quorum }.flatMap(\.lines)

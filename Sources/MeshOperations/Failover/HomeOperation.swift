@@ -73,6 +73,12 @@ package struct HomeOperation: MeshOperation {
       case .resetEpochs(let isForced): try await coordinator.resetEpochs(isForced: isForced)
       case .endHold(let discarding): try await coordinator.endHold(discarding: discarding)
       }
-    return FailoverResult(namespace, outcome)
+    var result: FailoverResult = FailoverResult(namespace, outcome)
+    if plan.survey.home.series != nil, outcome.home.series == nil {
+      result.messageIDs = MessageIDReport(
+        SeriesRules(outcome.home).present, choice: outcome.home.messageIDs, of: namespace,
+        in: outcome.home.region ?? "REGION")
+    }
+    return result
   }
 }

@@ -1,6 +1,7 @@
 import Broker
 import Catalog
 import EventLoops
+import Failover
 import MeshHealth
 
 /// Describes the namespaces that this region sends or receives. Results are cached until a policy changes.
@@ -79,6 +80,9 @@ final class NamespaceStates: Sendable {
     state.active = policies.home.map(NamespaceState.Activation.init)
     state.hasRetention = broker.resolver.hasRetention(name)
     state.epochsLeft = policies.home?.epochsLeft
+    if let home = policies.home, home.messageIDs == .shared {
+      state.renumbering = SeriesRules(home).outlook(in: local, standing: policies.seriesMark(in: local)).reason
+    }
     state.setPolicies(policies.comparableValues(in: local), overrides: policies.overriddenKeys)
     return state
   }

@@ -11,11 +11,12 @@ import Testing
   /// us and eu replicate `a/b` with a quorum, and have failed over to eu.
   private func plan(
     _ keys: String, isOn: Bool = true, prunes: Bool = false, mode: ElectionPolicy.Mode = .enforcing,
-    witness: String = "ap", isMoving: Bool = false
+    witness: String = "ap", isMoving: Bool = false, sharesIDs: Bool = false
   ) throws -> ApplyPlan {
     let name = try NamespaceName("a/b")
     var (policies, home) = (NamespacePolicies(replicationClusters: ["us", "eu"]), NamespaceHome())
     (policies.replicationQuorum, home.region) = (ReplicationQuorum(regions: 2), "eu")
+    if sharesIDs { home.sharedIDs = SharedMessageIDs() }
     if isOn { policies.replicateSubscriptions = true }
     if isMoving { home.transition = .init(to: "us", step: .draining, sinceMs: 1) }
     let policy = ElectionPolicy(
@@ -77,6 +78,24 @@ import Testing
   @Test func theRecordsKeptForALostVoterAreNoDrift() throws {
     #expect(try plan("autoFailover: false", mode: .off).steps == ["turn off the automatic failover of a/b"])
     #expect(try plan("autoFailover: false", mode: .off, witness: "lost").steps == [])
+  }
+
+  @Test func onlyAnotherChoiceOfMessageIDsIsDrift() throws {
+    func steps(_ key: String, sharesIDs: Bool) throws -> [String] {
+      try plan("replicationQuorum: 2, autoFailover: true, \(key)", prunes: true, sharesIDs: sharesIDs).steps
+    }
+    #expect(try steps("messageIds: Shared", sharesIDs: false) == ["give a/b shared message IDs; eu stays active"])
+    #expect(try steps("messageIds: local", sharesIDs: true) == ["give a/b local message IDs; eu stays active"])
+    for (key, sharesIDs) in [("", true), ("messageIds: shared", true), ("messageIds: local", false)] {
+      #expect(try steps(key, sharesIDs: sharesIDs) == [])
+    }
+    #expect(try plan("messageIds: shared", sharesIDs: true).findings.map(\.severity) == [.warning])
+    #expect(try plan("messageIds: shared", isMoving: true).hasProblems)
+  }
+
+  @Test(arguments: ["true", "~", "[shared]", "shared, regions: [eu]"]) func invalidMessageIDsAreRefused(value: String) {
+    let error = #expect(throws: (any Error).self) { try plan("messageIds: \(value)") }
+    #expect(String(describing: error).contains("messageIds"))
   }
 
   @Test func theActiveRegionIsNotPruned() throws {

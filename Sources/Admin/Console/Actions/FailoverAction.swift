@@ -37,7 +37,7 @@ struct FailoverAction: Sendable {
     plan.steps = failover.steps
     plan.add(.info, ["Now: \(failover.home.statusText)"])
     describe(failover.atRisk, failover.findings.filter { $0.code != .otherSurvivor || !lost.isEmpty }, move, in: &plan)
-    plan.add(.info, failover.clientLines)
+    plan.add(.info, failover.clientLines + failover.messageIDs.planLines)
     for list in failover.checkLines { plan.add(.info, list) }
     if move.isForced { operation.beforeActivation = { try await requireUsableOrLost(failover.atRisk.map(\.region)) } }
     plan.perform { [operation] progress in
@@ -56,6 +56,7 @@ struct FailoverAction: Sendable {
   func prepareRelease(_ plan: inout ActionPlan) async throws {
     let change: HomeOperation.Plan = try await prepare(.release, &plan)
     plan.add(.info, ["Clients stay in the region that they are connected to."])
+    if change.survey.home.series != nil { plan.add(.warning, ["Message IDs will change, and stop being shared."]) }
     plan.add(.blocker, change.findings.map(\.text))
   }
 
@@ -101,6 +102,10 @@ struct FailoverAction: Sendable {
   ) {
     for risk in risks { plan.add(move.isForced ? .warning : .info, risk.lines("At risk in")) }
     for finding in findings {
+      guard finding.code != .messageIDs || finding.severity > .notice else {
+        plan.add(.info, finding.lines)
+        continue
+      }
       plan.add(finding.severity == .critical && !move.ignoresProblems ? .blocker : .warning, finding.lines(after: ""))
     }
   }

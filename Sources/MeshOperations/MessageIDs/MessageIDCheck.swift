@@ -1,0 +1,46 @@
+import Catalog
+import Failover
+import MeshHealth
+
+/// The findings of a failover plan about message IDs. None of them is a problem, so none stops a failover.
+struct MessageIDCheck {
+  let report: MessageIDReport
+  let plan: FailoverInspection
+
+  var findings: [Finding] { [renumbering, subscriptions].compactMap { $0 } }
+
+  private var renumbering: Finding? {
+    guard report.changes else {
+      guard report.choice == .shared, let remedy = report.remedy else { return nil }
+      return plan.finding(
+        .messageIDs, .warning, "the next failover can change message IDs\(report.cause)", remedy: remedy)
+    }
+    let hasSeries: Bool = plan.survey.home.series != nil
+    var (text, remedy): (String, String) = ("message IDs will change\(report.cause)", report.remedy ?? "")
+    if report.choice == .local {
+      text = "message IDs will change, as in every failover with local IDs"
+      remedy = "If applications store IDs, as Flink and Spark do, choose --message-ids shared for later failovers."
+    } else if report.isShared {
+      remedy = "With --message-ids shared, later failovers keep them. First let bounded jobs finish, and stop Spark."
+    } else if report.reason?.kind == .unconfirmed {
+      remedy += " If you cannot wait, run a planned failover with --message-ids shared afterwards."
+    }
+    let clients: [String] = clients
+    if !clients.isEmpty { text += ". These clients have asked for a last message ID, and may depend on it" }
+    return plan.finding(
+      .messageIDs, report.choice == .shared || hasSeries ? .warning : .notice, text, items: clients, remedy: remedy)
+  }
+
+  /// Flink and Spark create subscriptions without asking for their replication.
+  private var subscriptions: Finding? {
+    guard report.isShared, plan.policies.replicateSubscriptions != true else { return nil }
+    let regions: String = plan.survey.states.keys.sorted().joined(separator: ",")
+    return plan.finding(
+      .messageIDs, .notice, "if a client creates an unreplicated subscription, the next failover changes message IDs",
+      remedy: "Run: meridian replication enable \(plan.namespace) --regions \(regions) --subscriptions")
+  }
+
+  private var clients: [String] {
+    plan.facts.flatMap { region, facts in (facts.lastIDClients ?? []).map { $0.text(in: region) } }.distinctNames
+  }
+}
