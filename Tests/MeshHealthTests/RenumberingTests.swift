@@ -5,7 +5,8 @@ import Testing
 @testable import MeshHealth
 
 @Suite(.oneCore) struct RenumberingTests {
-  private func status(_ region: String, _ reason: String? = nil, epoch: Int = 2, active: String? = "us") -> RegionStatus {
+  private func status(_ region: String, _ reason: String? = nil, epoch: Int = 2, active: String? = "us") -> RegionStatus
+  {
     var (status, home) = (Fixture.status(region), NamespaceHome())
     (home.region, home.epoch) = (active, epoch)
     status.namespaces[0].active = .init(home)

@@ -86,7 +86,8 @@ struct FailoverRunCommand: AsyncParsableCommand {
       let what = plans.count == 1 ? "\(plans[0].namespace)" : "\(plans.count) namespaces"
       let risk = target.force ? ", without the messages that are at risk" : ""
       let verb: String = plans.allSatisfy { $0.home.region == $0.to && $0.messageIDs.changes } ? "reconnect" : "move"
-      try Confirmation.ask(for: plans[0].to, "All clients of \(what) will \(verb) to \(plans[0].to)\(risk)", or: "--yes")
+      try Confirmation.ask(
+        for: plans[0].to, "All clients of \(what) will \(verb) to \(plans[0].to)\(risk)", or: "--yes")
     }
     let ended: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
     let interrupt = LastWord(grace: .zero) {

@@ -36,9 +36,9 @@ struct NamespaceView {
 
   func warnOfFirstActivation(in first: String, _ plan: inout ApplyPlan) {
     guard home?.region == nil, !holders.isEmpty else { return }
-      plan.report(
-        .warning, "\(name) has no active region yet, so all of its clients will move to \(first)",
-        remedy: "To choose another, first run: meridian failover run \(name) --to REGION")
+    plan.report(
+      .warning, "\(name) has no active region yet, so all of its clients will move to \(first)",
+      remedy: "To choose another, first run: meridian failover run \(name) --to REGION")
   }
 
   func missingDestinations(_ copy: MeshSpec.Copy, in region: RegionSnapshot) -> [String] {

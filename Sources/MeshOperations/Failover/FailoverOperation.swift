@@ -54,7 +54,8 @@ package struct FailoverOperation: MeshOperation {
   package func plan() async throws -> FailoverPlan {
     try await FailoverPlan(
       namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
-      application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, messageIDs: messageIDs, onWait: onPlanWait)
+      application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, messageIDs: messageIDs,
+      onWait: onPlanWait)
   }
 
   /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.

@@ -8,7 +8,9 @@ package struct MessageIDSetup: Sendable {
   let firstRegion: String
   var stepTimeout: Duration = .seconds(60)
 
-  package init(_ choice: MessageIDChoice, firstRegion: String) { (self.choice, self.firstRegion) = (choice, firstRegion) }
+  package init(_ choice: MessageIDChoice, firstRegion: String) {
+    (self.choice, self.firstRegion) = (choice, firstRegion)
+  }
 
   /// As ``apply(to:in:)``, but a series that has ended is left to the operator, because starting another renumbers.
   package func applyIfChanged(to namespace: NamespaceName, in regions: RegionSet) async throws -> [String] {
