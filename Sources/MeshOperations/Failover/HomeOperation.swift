@@ -51,6 +51,7 @@ package struct HomeOperation: MeshOperation {
         try survey.requireNoHold()
         try survey.requireNoElections(of: namespace)
         try survey.requireStandbysOfSeries()
+        try survey.requireStandbysOfSeries()
       } catch { refusals = [FailoverPlan.explain(error, namespace)] }
     case .resetEpochs: steps = ["Start message ids at the lowest epoch again"]
     case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]
