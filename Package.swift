@@ -367,7 +367,10 @@ let targets: [Target] = [
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),
   .executableTarget(
     name: "Simulator", dependencies: ["Simulation", "Telemetry"], path: "Tests/Simulator", swiftSettings: strict),
-  tests("Simulation", ["Bookie", "BookieWire", "Broker", "Catalog", "Ledgers", "MetadataStore"] + ground),
+  tests(
+    "Simulation",
+    ["Bookie", "BookieWire", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "TopicLog", "Topics"] + ground
+  ),
   .target(
     name: "Fuzzing",
     dependencies: named(

@@ -19,11 +19,13 @@ public final class TopicSimulation {
     let story: Story? =
       Story.seeds.contains(plot)
       ? Story(seed: plot, stage.dice)
-      : TransactionPlot.story(seed: plot, stage.dice) ?? ElectionPlot(seed: plot, stage.dice).map(Story.init)
+      : TransactionPlot.story(seed: plot, stage.dice) ?? SeriesPlot.story(seed: plot, stage.dice)
+        ?? ElectionPlot(seed: plot, stage.dice).map(Story.init)
     var shape: MeshShape =
       story.map { MeshShape($0, stage.dice) }
       ?? (backup == nil ? MeshShape(seed: seed, stage.dice) : MeshShape(stage.dice))
-    shape.backup = backup
+    shape.backup =
+      story?.series?.hasBackups == true ? BackupPlot(seed: BackupPlot.seeds.lowerBound + 1, stage.dice) : backup
     shape.isCrowded = seed % 5 == 2
     self.init(shape, stage)
   }
@@ -41,7 +43,7 @@ public final class TopicSimulation {
   /// What happened how often; a fault or a milestone that never came counts 0.
   public var counts: [String: Int] {
     let required: [String] =
-      shape.backup != nil
+      shape.backup != nil && shape.story?.series == nil
       ? BackupPlot.milestones
       : shape.story?.milestones
         ?? Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue)

@@ -15,10 +15,21 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from simulate import BACKUPS, ELECTIONS, LIMITS, REPEATABLE, ROOT, STORIES, TRANSACTIONS, replay_command, run_process
+from simulate import (
+    BACKUPS,
+    ELECTIONS,
+    LIMITS,
+    REPEATABLE,
+    ROOT,
+    SHARED_IDS,
+    STORIES,
+    TRANSACTIONS,
+    replay_command,
+    run_process,
+)
 
 # After the ranges that select a scenario.
-OTHER_SEEDS: range = range(BACKUPS.stop, 1 << 40)
+OTHER_SEEDS: range = range(SHARED_IDS.stop, 1 << 40)
 
 
 @dataclass
@@ -89,10 +100,12 @@ def all_simulations(directory: Path) -> list[Simulation]:
         Simulation("elections", 4, ELECTIONS, 5, meshes),
         Simulation("transactions", 4, TRANSACTIONS, 4, meshes),
         Simulation("backups", 3, BACKUPS, 4, meshes),
+        Simulation("message-ids", 3, SHARED_IDS, 4, meshes),
         # Below 500, from which on these two require every kind of fault to happen.
         Simulation("storage", 1, OTHER_SEEDS, 400, swift_test(tests, "StorageSimulationTests/storage")),
         Simulation("ledgers", 1, OTHER_SEEDS, 400, swift_test(tests, "RegionSimulationTests/region")),
         Simulation("votes", 1, OTHER_SEEDS, 24, votes),
+        Simulation("series", 1, OTHER_SEEDS, 2000, swift_test(tests, "SeriesModelTests/noClientMisses")),
         Simulation("coordinators", 1, OTHER_SEEDS, 20, swift_test(tests, "CoordinatorModelTests/transactionsStay")),
     ]
 

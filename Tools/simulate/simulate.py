@@ -31,6 +31,9 @@ SEEDS_PER_TRANSACTION_PLOT: int = 16
 # The meshes, stories and elections that also write and restore backups (BackupPlot.seeds).
 BACKUPS: range = range(5_000_000, 6_000_000)
 SEEDS_PER_BACKUP_PLOT: int = 31
+# The stories and elections with shared message IDs (SeriesPlot.seeds).
+SHARED_IDS: range = range(6_000_000, 7_000_000)
+SEEDS_PER_SERIES_PLOT: int = 25
 # Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
 # process, and a curve that the machine prefers can cost more than all else in a seed.
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
@@ -91,16 +94,23 @@ def run_all(
 
 def is_long(seed: int) -> bool:
     """Whether the seed runs a story, backups, an election or one of its drills."""
-    return STORIES.start <= seed < ELECTIONS.stop + 100 or seed in TRANSACTIONS or seed in BACKUPS
+    return STORIES.start <= seed < ELECTIONS.stop + 100 or TRANSACTIONS.start <= seed < SHARED_IDS.stop
 
 
 def with_stories(seeds: range) -> list[int]:
     """Spreads stories and elections among the seeds, so that all processes have similar work."""
     mixed: list[int] = []
-    shares = ((STORIES, SEEDS_PER_STORY), (ELECTIONS, SEEDS_PER_ELECTION), (TRANSACTIONS, SEEDS_PER_TRANSACTION_PLOT))
+    shares = (
+        (STORIES, SEEDS_PER_STORY),
+        (ELECTIONS, SEEDS_PER_ELECTION),
+        (TRANSACTIONS, SEEDS_PER_TRANSACTION_PLOT),
+        (PROMISES, SEEDS_PER_PROMISE),
+        (BACKUPS, SEEDS_PER_BACKUP_PLOT),
+        (SHARED_IDS, SEEDS_PER_SERIES_PLOT),
+    )
     for seed in seeds:
         mixed.append(seed)
-        for others, share in (*shares, (PROMISES, SEEDS_PER_PROMISE), (BACKUPS, SEEDS_PER_BACKUP_PLOT)):
+        for others, share in shares:
             if seed % share == share - 1 and not is_long(seed):
                 mixed.append(others[seed // share % len(others)])
     return mixed

@@ -24,7 +24,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   init(_ mesh: TopicSimulation, _ story: Story) {
     (self.mesh, self.story, witness, calm) = (mesh, story, Witness(story, mesh), mesh.stage.now)
     (admin, links) = (StoryOperator(mesh, story), RelayOperator(mesh))
-    shop = Shop(regions: admin.members, mesh, witness, Bank(mesh, witness, admin))
+    shop = Shop(regions: admin.members, mesh, witness, Bank(mesh, witness, admin), StreamJobs(mesh, witness, admin))
     audit = Audit(mesh, witness, shop, admin)
   }
 
@@ -42,7 +42,8 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     do { try play() } catch { witness.report("stopped", "\(error)") }
     stage.tally.note("seconds", Int(stage.now.uptimeNanoseconds / 1_000_000_000))
     guard witness.violations.isEmpty else {
-      throw Violation(witness.violations.flatMap { $0.text.split(separator: "\n") }.joined(separator: " | "))
+      let lines: [String] = witness.violations.map(\.text) + (shop.jobs?.series.context ?? [])
+      throw Violation(lines.flatMap { $0.split(separator: "\n") }.joined(separator: " | "))
     }
   }
 
@@ -57,6 +58,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       try audit.settle()
     }
     for (index, step) in story.steps.enumerated() {
+      try shop.jobs?.prepare(step: index)
       stage.note("STEP \(step)")
       guard !step.isEnding else {
         try conclude()
@@ -79,11 +81,13 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
         if step != .compact && step != .subscribe { $0.publish() }
       }
       try audit.settle()
+      try shop.jobs?.settle()
       stage.tally.note("step \(step)")
       try leaks.requireRefused()
       try leaks.leak(percent: 10)
     }
     try conclude()
+    try shop.jobs?.close()
     try audit.finish()
     let settings: [Story.Feature] = [
       .thirdRegion, .allActive, .uploadedSchemas, .namespaceSubscriptions, .eventTime, .sharedCredentials,
@@ -118,6 +122,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     try shop.bank?.open()
     shop.withEachProducer { for _ in 0..<3 { $0.publish() } }
     try audit.settle()
+    try shop.jobs?.open()
   }
 
   private func conclude() throws {
@@ -290,6 +295,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     try stage.wait(.seconds(1)) { shop.isReady }
     shop.withEachProducer { $0.publish() }
     try stage.wait(.milliseconds(500))
+    try shop.jobs?.inspect(target)
     links.heal()
     outage?.isCut = false
     if losingDisks {
@@ -315,6 +321,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   // MARK: Refills
 
   private func wipe(_ region: RegionLife) {
+    shop.jobs?.series.forgetPromises()
     if region.name != admin.active { favorite = region.name }
     witness.remembersSequenceIDs = false
     // Without a closed start, the operator keeps the clients away.

@@ -36,6 +36,27 @@ final class Attachment: ConnectionProducer, ConnectionConsumer, MigrationFollowe
 
   func wake() { sink.yield(.wake) }
 
+  func send(_ command: SendCommand, _ metadata: MessageMetadata, payload: ByteBuffer) {
+    var (bytes, frame): (ByteBuffer, ByteBuffer) = (ByteBuffer(), ByteBuffer())
+    EntryEncoder.encode(metadata, payload: payload, into: &bytes)
+    bytes.writeImmutableBuffer(payload)
+    PulsarFrameEncoder.encode(command, payloadLength: bytes.readableBytes, into: &frame)
+    frame.writeImmutableBuffer(bytes)
+    connection.write(frame)
+    connection.flush()
+  }
+
+  func lastMessageID() async throws -> MessageIDData {
+    let request: ProtoCommandGetLastMessageId = .with { ($0.consumerID, $0.requestID) = (id, connection.makeID()) }
+    return MessageIDData(
+      try await connection.ask(.init(request), request.requestID).getLastMessageIDResponse.lastMessageID)
+  }
+
+  func closeConsumer() {
+    let close: ProtoCommandCloseConsumer = .with { ($0.consumerID, $0.requestID) = (id, id) }
+    if isOpen { connection.send(ProtoBaseCommand(close)) }
+  }
+
   func received(receipt: SendReceiptCommand) { sink.yield(.receipt(receipt)) }
   func received(error: ProtoCommandSendError) { sink.yield(.refusal(error)) }
   func received(message: MessageCommand, entry: ByteBuffer) { sink.yield(.entry(message, entry)) }

@@ -84,10 +84,7 @@ final class LibraryConsumer: @unchecked Sendable {
     }
     _ = try await link.connection.ask(.init(request), link.id)
     client.stage.note("\(name) subscribes to partition \(part.index) in \(link.region.name), after \(part.floor)")
-    defer {
-      let close: ProtoCommandCloseConsumer = .with { ($0.consumerID, $0.requestID) = (link.id, link.id) }
-      if link.isOpen { link.connection.send(ProtoBaseCommand(close)) }
-    }
+    defer { link.closeConsumer() }
     try await consume(part, link)
     part.isReady = true
   }

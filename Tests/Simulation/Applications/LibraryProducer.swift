@@ -193,16 +193,10 @@ final class LibraryProducer: @unchecked Sendable {
   }
 
   private func send(_ entry: Entry, _ link: Attachment) {
-    var (bytes, frame): (ByteBuffer, ByteBuffer) = (ByteBuffer(), ByteBuffer())
-    EntryEncoder.encode(entry.metadata, payload: entry.payload, into: &bytes)
-    bytes.writeImmutableBuffer(entry.payload)
     let command: SendCommand = SendCommand(
       producerID: link.id, sequenceID: entry.metadata.sequenceID, numMessages: Int32(entry.events.count),
       highestSequenceID: entry.metadata.highestSequenceID > 0 ? entry.metadata.highestSequenceID : nil)
-    PulsarFrameEncoder.encode(command, payloadLength: bytes.readableBytes, into: &frame)
-    frame.writeImmutableBuffer(bytes)
     for event in entry.events { witness.sent(event, to: link.region) }
-    link.connection.write(frame)
-    link.connection.flush()
+    link.send(command, entry.metadata, payload: entry.payload)
   }
 }

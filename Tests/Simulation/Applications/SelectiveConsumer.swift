@@ -30,10 +30,7 @@ final class SelectiveConsumer: @unchecked Sendable {
     (request.consumerID, request.requestID) = (link.id, link.id)
     (request.initialPosition, request.readCompacted) = (.earliest, true)
     _ = try await link.connection.ask(.init(request), link.id)
-    defer {
-      let close: ProtoCommandCloseConsumer = .with { ($0.consumerID, $0.requestID) = (link.id, link.id) }
-      if link.isOpen { link.connection.send(ProtoBaseCommand(close)) }
-    }
+    defer { link.closeConsumer() }
     let ids: [MessageIDData] = try await receiveAll(link)
     let received: Set<Position> = Set(ids.map(\.stored))
     if let repeated: Position = received.intersection(acknowledged).min() {

@@ -5,6 +5,8 @@ final class Shop: @unchecked Sendable {
   let clients: [LibraryClient]
   /// It works when the shop publishes, and can reach the same regions.
   let bank: Bank?
+  /// They do the same.
+  let jobs: StreamJobs?
   private(set) var partitions: Int
   private(set) var consumers: [LibraryConsumer] = []
   private var producers: [LibraryProducer] = []
@@ -13,8 +15,8 @@ final class Shop: @unchecked Sendable {
   private let witness: Witness
 
   /// The two are configured with different regions.
-  init(regions: [String], _ mesh: TopicSimulation, _ witness: Witness, _ bank: Bank?) {
-    self.bank = bank
+  init(regions: [String], _ mesh: TopicSimulation, _ witness: Witness, _ bank: Bank?, _ jobs: StreamJobs?) {
+    (self.bank, self.jobs) = (bank, jobs)
     let order: [String] = mesh.stage.dice.pick(regions.count, of: regions)
     (self.witness, partitions) = (witness, witness.story.has(.partitions) ? mesh.stage.dice.number(1...2) : 1)
     let first: LibraryClient.Library = mesh.shape.hasProxies ? .go : .java
@@ -32,6 +34,7 @@ final class Shop: @unchecked Sendable {
 
   func setUnreachable(_ regions: Set<String>) {
     for client in clients + (bank?.clients ?? []) { client.unreachable = regions }
+    jobs?.client.unreachable = regions
   }
 
   @discardableResult
@@ -81,6 +84,7 @@ final class Shop: @unchecked Sendable {
       let size: Int = witness.story.has(.batches) ? stage.dice.pick([1, 1, 2, 3]) : 1
       producer.client.execute(after: stage.milliseconds(0...withinMs)) { producer.publish(count: size) }
     }
+    if let jobs, count > 1 || stage.dice.percent(30) { for _ in 0..<count { jobs.work(withinMs: withinMs) } }
     // Single messages are published often, and transactions cost much more.
     if let bank, count > 1 || stage.dice.percent(20) { bank.work(withinMs: withinMs) }
   }

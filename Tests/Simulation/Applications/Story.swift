@@ -76,6 +76,8 @@ struct Story {
   private(set) var election: ElectionPlot?
   /// Nil unless a ``Bank`` runs beside the other applications.
   var transactions: TransactionPlot?
+  /// Nil unless the namespace has shared message IDs, and ``StreamJobs`` store them.
+  var series: SeriesPlot?
   private var features: Set<Feature>
 
   init(_ election: ElectionPlot) {
@@ -108,7 +110,9 @@ struct Story {
   var summary: String { "\(steps.map(\.rawValue)) with \(features.map(\.rawValue).sorted())" }
 
   var milestones: [String] {
-    transactions != nil ? TransactionPlot.milestones : election == nil ? Self.milestones : ElectionPlot.milestones
+    if series != nil { return SeriesPlot.milestones }
+    return transactions != nil
+      ? TransactionPlot.milestones : election == nil ? Self.milestones : ElectionPlot.milestones
   }
 
   func has(_ feature: Feature) -> Bool { features.contains(feature) }

@@ -86,22 +86,28 @@ final class StoryOperator: @unchecked Sendable {
   /// Gets the text of the problem that stops a failover's plan, and of each step that a failover reports.
   var onFailoverOutput: ([String]) -> Void = { _ in }
 
+  /// Gets the plan of each failover that is about to run, and its target.
+  var onPlan: (FailoverPlan, String) -> Void = { _, _ in }
+  /// The choice that the next failover stores.
+  var messageIDs: MessageIDChoice?
+
   func failOver(to target: String, isForced: Bool = false, onStep: @escaping @Sendable () -> Void = {}) throws {
     try admin.complete("fail over to \(target)\(isForced ? " by force" : "")") { [self] regions in
       var operation: FailoverOperation = try await failover(to: target, regions)
-      operation.isForced = isForced
+      (operation.isForced, operation.messageIDs) = (isForced, messageIDs)
       let plan: FailoverPlan = try await operation.plan()
       if let problem = plan.findings.first(where: { $0.severity == .critical }) {
         onFailoverOutput(problem.lines)
         throw Violation("\(problem.lines)")
       }
+      onPlan(plan, target)
       _ = try await operation.run(plan) { [self] progress in
         stage.note("OPERATOR: \(progress.lines)")
         onFailoverOutput(progress.lines)
         if progress.event == .draining || progress.event == .activating { onStep() }
       }
     }
-    active = target
+    (active, messageIDs) = (target, nil)
   }
 
   /// The voters have made a region active.
@@ -109,6 +115,13 @@ final class StoryOperator: @unchecked Sendable {
 
   func planFailover(to target: String) throws -> FailoverPlan {
     try admin.complete("plan a failover to \(target)") { try await self.failover(to: target, $0).plan() }
+  }
+
+  /// What `failover status` is made from.
+  func survey() throws -> FailoverSurvey {
+    try admin.complete("failover status") {
+      try await FailoverMesh($0, timeout: .seconds(3)).survey(of: Self.namespace)
+    }
   }
 
   func release() throws {

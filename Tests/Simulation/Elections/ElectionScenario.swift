@@ -27,7 +27,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   init(_ mesh: TopicSimulation, _ story: Story, _ plot: ElectionPlot) {
     (self.mesh, self.plot, witness, admin) = (mesh, plot, Witness(story, mesh), StoryOperator(mesh, story))
     (votes, electorate) = (VoteHistory(mesh, witness, plot), Electorate(mesh, plot))
-    shop = Shop(regions: admin.members, mesh, witness, Bank(mesh, witness, admin))
+    shop = Shop(regions: admin.members, mesh, witness, Bank(mesh, witness, admin), StreamJobs(mesh, witness, admin))
     audit = Audit(mesh, witness, shop, admin)
   }
 
@@ -47,7 +47,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     guard !witness.violations.isEmpty else { return }
     let complaints: [String] = witness.violations.map(\.text)
     let journal: [String] = votes.journal.suffix(12)
-    let lines: [String] = complaints + [plot.summary] + electorate.describe() + journal
+    let lines: [String] = complaints + [plot.summary] + (shop.jobs?.series.context ?? electorate.describe() + journal)
     throw Violation(lines.flatMap { $0.split(separator: "\n") }.joined(separator: " | "))
   }
 
@@ -79,11 +79,13 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
       if !step.isEnding {
         try recover(after: first)
         try WithdrawalCheck(mesh, witness, plot).run(partitions: shop.partitions)
+        try shop.jobs?.settle()
       }
       guard witness.violations.isEmpty else { return }
       stage.tally.note("election \(step)")
     }
     guard plot.comparesRegions else { return }
+    try shop.jobs?.close()
     try disable()
     votes.allowsMove = true
     try audit.finish()
@@ -105,6 +107,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     try shop.awaitReady()
     try shop.bank?.open()
     shop.withEachProducer { $0.publish() }
+    try shop.jobs?.open()
     try recover(after: 0)
     keepPublishing()
   }
@@ -112,7 +115,9 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   private func enable() throws {
     let region: String = dice.pick(admin.members)
     votes.allowsMove = true
-    try electorate.enable([Witness.topic.namespace], active: region, allowsLoss: plot.durability.allowsLoss)
+    try electorate.enable(
+      [Witness.topic.namespace], active: region, allowsLoss: plot.durability.allowsLoss,
+      messageIDs: admin.messageIDs.take())
     admin.noteActive(region)
     if votes.latest?.holder != region || votes.latest?.eligibleStandbys.isEmpty != false {
       throw Violation("`enable` returns before \(region) holds the mandate with an eligible standby")
@@ -227,6 +232,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     if plot.survivesLoss, outage != .stopClock { try expectReceipt(within: Self.reconnection) }
     try stage.wait(.seconds(outage == .stopClock ? 3 : 1))
     votes.checkNoLoss()
+    if plot.survivesLoss, let heir = votes.latest?.holder { try shop.jobs?.inspect(admin.region(heir)) }
     return { for end in ends { end() } }
   }
 

@@ -35,10 +35,13 @@ final class Electorate: @unchecked Sendable {
     }
   }
 
-  func enable(_ namespaces: [NamespaceName], active: String, allowsLoss: Bool) throws {
+  func enable(_ namespaces: [NamespaceName], active: String, allowsLoss: Bool, messageIDs: MessageIDChoice? = nil)
+    throws
+  {
     var settings: AutoFailoverOperation.Settings = .init(active: active, witness: witness?.name)
     (settings.observes, settings.continuesAlone) = (plot.isObserving, plot.durability.continuesAlone)
     (settings.allowsLoss, settings.failsBack) = (allowsLoss, plot.steps.contains(.failBack))
+    settings.messageIDs = messageIDs
     if plot.lacksRelays { settings.policies = [.replicateSubscriptions] }
     try run(.enable(settings), for: namespaces, as: "enable automatic failover with \(active) active")
   }

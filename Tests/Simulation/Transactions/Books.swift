@@ -75,7 +75,11 @@ final class Books: @unchecked Sendable {
 
   /// A reader or a consumer gets the posting.
   func shown(_ posting: Posting, at position: Position, in region: RegionLife) {
-    let isNew: Bool = posting.sightings[region.number, default: []].insert(position).inserted
+    let before: Set<Position>? = posting.sightings[region.number]
+    // A shared ID has the origin's position, which is not another copy.
+    let isLocal: Bool = story.series == nil || region.hasCreated(ledger: position.ledgerID)
+    posting.sightings[region.number, default: []].formUnion(isLocal ? [position] : [])
+    let isNew: Bool = posting.sightings[region.number] != before
     guard isNew, let deal = posting.deal else { return }
     note(deal, "\(region.name) shows \(posting) at \(position)")
     if deal.ending != .commit { witness.report("R18, aborted", "\(region.name) shows \(posting) of \(deal)") }
