@@ -34,4 +34,7 @@ public struct ProcessMemory: Hashable, Sendable {
   /// Keeps freed memory for the next messages: new pages cost more than what is done with their bytes. Not for servers, since
   /// ``giveBack()`` does not reach all that is kept this way.
   public static func keepFreed() { meridian_heap_keep(32 << 20) }
+
+  /// Returns each large block when it is freed. Otherwise every thread's arena keeps its own peak.
+  package static func returnFreed() { meridian_heap_keep(256 << 10) }
 }

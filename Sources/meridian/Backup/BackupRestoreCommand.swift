@@ -55,6 +55,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
   @OptionGroup var admin: AdminOptions
 
   func run() async throws {
+    ProcessMemory.returnFreed()
     var request = RestoreRequest()
     (request.series, request.atMs, request.sinceMs, request.topics) = (series, at?.ms, since?.ms, topic)
     (request.withGrants, request.omitsRestricted, request.isPartial) = (withGrants, omitRestricted, partial)
