@@ -83,7 +83,8 @@ extension NamespaceHome {
     var next = NamespaceHome()
     next.epoch = (mayHaveEnded(in: unreachable) ? claimedEpoch : epoch) + 1
     next.sharedIDs = sharedIDs(after: cause)
-    if next.epoch > epoch + 2 { next.sharedIDs?.skippedEpochs = next.epoch - epoch - 2 }
+    let skipped: Int = next.epoch - epoch - 2
+    if skipped > 0 { next.sharedIDs?.skippedEpochs = skipped }
     (next.previous, next.sinceMs) = (region, nowMs)
     return next
   }
