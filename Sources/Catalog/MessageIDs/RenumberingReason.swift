@@ -22,6 +22,11 @@ package struct RenumberingReason: Codable, Hashable, Sendable, Error {
     case unchecked
     case differentMessages
     case unreplicatedSubscription
+
+    /// The text still explains a kind of a later release.
+    package init(from decoder: any Decoder) throws {
+      self = Kind(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .noSeries
+    }
   }
 
   static let maximumBytes: Int = 600
