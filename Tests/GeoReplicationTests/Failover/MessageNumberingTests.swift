@@ -34,7 +34,9 @@ private struct RandomLog {
         if event == 2 || event == 3 { origin.entryID += 1 }
         defer { next.entryID += 1 }
         if (3...5).contains(event) {
-          if event == 5, reached > 40 { index.add(.init(first: next, origin: at(9999, 0, region: 3), epoch: 40)) }
+          if event == 5, reached > 40 {
+            index.add(.init(first: next, origin: at(9999, Int64(entries.count), region: 3), epoch: 40))
+          }
           entries.append((next, nil))
           continue
         }
