@@ -128,7 +128,8 @@ import Testing
       #expect(broker.resolver.home(of: mesh.namespace).series == series)
       try await mesh.restart("us")
       await eventually(within: .seconds(60)) {
-        broker.votes.vote(of: mesh.namespace)?.mandate.eligibleStandbys.contains("us") == true
+        let survey = await LinkedFailover(broker: broker).coordinator(mesh.namespace, target: "us").survey()
+        return survey.states.values.count { $0.home.region == "eu" && $0.auto?.silentVoters == [] } == 3
       }
       if isMarked { try await marking("us", in: mesh)() }
       try await PlannedMove(mesh.namespace, to: "us", .failback, broker, nil).run()
