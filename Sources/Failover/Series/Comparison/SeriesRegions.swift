@@ -11,13 +11,23 @@ struct SeriesRegions: Sendable {
   let sites: [String: any FailoverSite]
   /// How long a region may go without progress.
   var patience: TimeAmount = .seconds(10)
+  /// Whether a failed call is repeated for that long, so that one fault does not undo a long comparison.
+  var retries: Bool = true
 
   var names: [String] { sites.keys.sorted() }
 
   func ask(_ call: SeriesCall, in region: String) async throws -> SeriesAnswer {
     try Task.checkCancellation()
     guard let site = sites[region] else { throw RegionDifference(.unchecked, in: region, "cannot be reached") }
-    do { return try await site.series(call, in: namespace) } catch { throw RegionDifference(error, in: region) }
+    var deadline: NIODeadline?
+    while true {
+      do { return try await site.series(call, in: namespace) } catch {
+        let limit: NIODeadline = deadline ?? (NIODeadline.now() + patience)
+        guard retries, .now() < limit else { throw RegionDifference(error, in: region) }
+        deadline = limit
+        try await pause(for: .milliseconds(200))
+      }
+    }
   }
 
   func requireUnmarked(_ region: String, inSeries id: Int64) async throws {

@@ -12,7 +12,8 @@ package struct TakeoverConfirmation: Sendable {
   /// - Parameter sites: every region of the namespace.
   package init(_ namespace: NamespaceName, home: NamespaceHome, sites: [String: any FailoverSite]) {
     self.home = home
-    regions = SeriesRegions(namespace: namespace, epoch: home.epoch, sites: sites, patience: .seconds(3))
+    regions = SeriesRegions(
+      namespace: namespace, epoch: home.epoch, sites: sites, patience: .seconds(3), retries: false)
   }
 
   /// Nil if the failover is confirmed. Only a difference of the kind `unchecked` can go away.
