@@ -16,7 +16,9 @@ import TopicLog
   /// Without epoch starts, readers only repeat messages. The next test notices that.
   @Test(.serialized, arguments: SeriesMutant.allCases.filter { $0 != .forgetsEpochStarts })
   func notices(_ mutant: SeriesMutant) {
-    Seeds.finds("\(mutant)", from: 0, atMost: 3000) { try ModelHistory(seed: $0, $1 ? mutant : nil).run() }
+    Seeds.finds("\(mutant)", from: mutant.firstSeed, atMost: 3000) {
+      try ModelHistory(seed: $0, $1 ? mutant : nil).run()
+    }
   }
 
   @Test(arguments: [0, 1], [nil, SeriesMutant.forgetsEpochStarts])

@@ -162,6 +162,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       let target: RegionLife = try activeRegion()
       witness.remembersSequenceIDs = false
       disturb()
+      shop.jobs?.expectReplacement()
       try admin.refill(target.name, replacing: Witness.topic)
     case .addRegion:
       disturb()

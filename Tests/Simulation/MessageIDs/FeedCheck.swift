@@ -31,6 +31,11 @@ final class FeedCheck {
     ends.append((end, Listing(rows: [], region: region.name, home: region.home(of: .moving), atMs: stage.nowMs)))
   }
 
+  /// The stored IDs remain start IDs, but no series vouches for them any more.
+  func allowRenumbering() {
+    for index in listings.indices { listings[index].home.sharedIDs = nil }
+  }
+
   /// Places in earlier listings, mostly in the latest.
   func pickBookmarks() -> [Bookmark] {
     guard !feed.isCompacted, let latest = listings.last else { return [] }
@@ -88,7 +93,7 @@ final class FeedCheck {
   }
 
   /// Spark builds its end IDs from the ledgers, counting each from entry 0.
-  /// - Parameter isDense: whether the topic has no hidden entries or records, and nothing was added or removed since the listing.
+  /// - Parameter isDense: whether the topic has no hidden entries or records.
   func mismatch(of stats: TopicInternalStats, with now: Listing, isDense: Bool) -> String? {
     let counts: [Int64] = stats.ledgers.dropLast().map(\.entries) + [stats.currentLedgerEntries]
     let limits: [MessageID] = zip(stats.ledgers, counts).map { MessageID(ledgerID: $0.ledgerId, entryID: $1) }

@@ -5,19 +5,14 @@ import PulsarClient
 struct Listing {
   let rows: [Row]
   let region: String
-  let home: NamespaceHome
+  var home: NamespaceHome
   let atMs: Int64
 
   var origin: String { "\(region) in epoch \(home.epoch) at \(Stage.show(atMs))" }
 
-  /// Whether an ID from then must still be valid under a later record.
-  func keeps(_ id: MessageID, under later: NamespaceHome) -> Bool { home.keeps(id, under: later) }
-}
-
-extension NamespaceHome {
-  /// Whether an ID that was shown under this record must be the same under a later one. Local history lies below the series.
+  /// Whether an ID from then must still be valid under a later record. Local history lies below the series.
   func keeps(_ id: MessageID, under later: NamespaceHome) -> Bool {
-    guard let first = series?.firstEpoch else { return false }
+    guard let first = home.series?.firstEpoch else { return false }
     return first == later.series?.firstEpoch && id.level >= first
   }
 }

@@ -33,7 +33,9 @@ final class SeriesHistory: @unchecked Sendable {
   private var stage: Stage { mesh.stage }
   /// For the message of a failure.
   var context: [String] {
-    [witness.story.summary, witness.story.transactions?.summary ?? "no transactions", plot.summary] + journal.suffix(16)
+    let story: Story = witness.story
+    let summaries: [String?] = [story.election == nil ? story.summary : nil, story.transactions?.summary, plot.summary]
+    return summaries.compactMap { $0 } + journal.suffix(16)
   }
 
   func note(_ text: String) {
@@ -102,7 +104,7 @@ final class SeriesHistory: @unchecked Sendable {
       return
     }
     if let series = next.series { stage.tally.note(series: series.hasLocalHistory ? .localHistory : .start) }
-    guard latest.series != nil else { return }
+    guard latest.series != nil, next.region != nil else { return }
     stage.tally.note(series: .end)
     if plot.holds { witness.report("IDs, series", "the series ends without a cause: \(Self.describe(next))") }
     // No status can foresee that the winner of an election fails too.

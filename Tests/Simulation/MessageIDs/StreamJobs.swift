@@ -92,6 +92,11 @@ final class StreamJobs: @unchecked Sendable {
     return try inspection.run(checks, bookmarks: bookmarks)[checks[0].feed]?.rows ?? []
   }
 
+  /// The active region is about to store the shop's topic again, which renumbers it without a failover.
+  func expectReplacement() {
+    for check in checks where check.feed.topic == witness.topic(0) { check.allowRenumbering() }
+  }
+
   func close() throws {
     try settle(catchesUp: true)
     series.finish()

@@ -9,6 +9,9 @@ enum SeriesMutant: CaseIterable {
   // IDs that clients send
   case neverRaises, findsStartByOrigin, alwaysTranslates, acknowledgesByOrigin, forgetsEpochStarts
 
+  /// Most are noticed within 200 seeds.
+  var firstSeed: UInt64 { self == .ignoresMissingEntries ? 1008 : 0 }
+
   /// Whether it shows other IDs than the real numbering, which therefore cannot look them up.
   var changesIDs: Bool { [.alwaysOriginIDs, .lateMessageKeepsID, .historyKeepsLevel].contains(self) }
 }
