@@ -9,7 +9,7 @@ package struct SeriesEnrolment: Codable, Hashable, Sendable {
   package let regions: [String]
   /// The failover epoch at the time. The series begins in a later one.
   package let epoch: Int
-  /// The first difference. Only an enrolment in another series removes it.
+  /// Only an enrolment in another series removes it.
   package var mark: SeriesMark?
 
   package init(series: Int64, regions: [String], epoch: Int) {
@@ -42,6 +42,10 @@ package struct SeriesEnrolment: Codable, Hashable, Sendable {
     if old.home?.messageIDs == .shared, new.home?.messageIDs == .local { return nil }
     var next: SeriesEnrolment = self
     next.mark = mark ?? reason(changing: old, to: new, in: local).map { SeriesMark($0, region: local) }
+    // The active region will show refilled messages with higher IDs, and may publish nothing that would carry its mark.
+    if let order = new.refill, order.purpose == .refill, order.region == new.home?.region {
+      next.mark = SeriesMark(.refill, region: order.region)
+    }
     return next
   }
 

@@ -56,7 +56,7 @@ package struct SeriesMark: Codable, Hashable, Sendable, CustomStringConvertible 
     case .missingMessages: "received new messages while it lacked earlier ones"
     case .gap: "recorded a replication gap"
     case .refill: "was refilled"
-    case .restore: "restored data from a backup"
+    case .restore: "restored data from a backup or from orphaned ledgers"
     case .compactedView: "replicated a compacted view in place of trimmed messages"
     case .unreplicatedSubscription: "had a durable subscription that was not replicated"
     case .regionRemoved: "stopped replicating to another region"

@@ -45,7 +45,11 @@ package struct SeriesRules: Sendable {
   /// The same from the regions' answers. The active region's mark counts too, because it travels only with later entries.
   func outlook(in region: String, states: [String: FailoverState], unreachable: Set<String> = []) -> MessageIDOutlook {
     let informed: [String: FailoverState] = states.filter { $0.value.home.series == home.series }
-    let mark: SeriesMark? = informed[region]?.seriesMark ?? home.region.flatMap { informed[$0]?.seriesMark }
+    let passedOn: SeriesMark? = informed.keys.sorted().compactMap { informed[$0]?.seriesMark }.first {
+      $0.region == home.region
+    }
+    let ofActive: SeriesMark? = home.region.flatMap { informed[$0]?.seriesMark } ?? passedOn
+    let mark: SeriesMark? = informed[region]?.seriesMark ?? ofActive
     let result: MessageIDOutlook = outlook(in: region, standing: mark, unreachable: unreachable)
     guard result.isKept, informed[region] == nil else { return result }
     return .renumbered(RenumberingReason(.unchecked, "region \(region) has not confirmed that it shares the IDs"))

@@ -149,6 +149,7 @@ package struct TopicLoader: Sendable {
     var (progress, position) = try await replay(log, from: cursor, policies)
     let adoption: (atMs: Int64, found: AdoptedTransactions)? = try await unreadAdoption(
       log, cursor, epoch: policies.failoverEpoch)
+    if adoption != nil { try await services.policies.markSeries(.restore, by: name) }
     if adoption?.found.isEmpty == false, progress.transactions == nil { progress.transactions = TransactionBuffer() }
     var sealed: SealedAborts?
     if let buffer: TransactionBuffer = progress.transactions {

@@ -160,6 +160,18 @@ import TopicLog
     }
   }
 
+  @Test func aRefillOfTheActiveRegionEndsTheSeriesEvenInAStandbyThatMissedIt() async throws {
+    try await with(GeoMesh.triangle) { mesh, _ in
+      try await mesh.kill("ap")
+      try await mesh.refill("us", topic: name, replaces: true)
+      try await mesh.kill("us")
+      try await mesh.restart("ap")
+      #expect(try await marks(mesh) == ["eu": .refill])
+      try await failOver(mesh, to: "ap")
+      #expect(try await mesh["ap"].policies.policies(for: mesh.namespace).home?.series == nil)
+    }
+  }
+
   @Test func aForcedFailoverMarksTheRegionsThatGetMessagesOutOfOrder() async throws {
     try await with(GeoMesh.triangle) { mesh, producer in
       try await mesh.cut("us", "ap")
