@@ -132,7 +132,7 @@ import Testing
         return survey.states.values.count { $0.home.region == "eu" && $0.auto?.silentVoters == [] } == 3
       }
       if isMarked { try await marking("us", in: mesh)() }
-      try await PlannedMove(mesh.namespace, to: "us", .failback, broker, nil).run()
+      try await PlannedMove(mesh.namespace, to: "us", .failback, broker, nil).run(at: MandateSketch.address("us"))
       let home = broker.resolver.home(of: mesh.namespace)
       #expect(home.region == "us" && home.series?.firstEpoch == (isMarked ? 4 : 2), "\(home.summary)")
     }
