@@ -9,6 +9,7 @@ import pytest
 
 import transaction_frames as frames
 import wire
+from drills import IS_FULL
 from libraries import MISSING, LibraryApplication
 from meridian import eventually
 from sites import Sites
@@ -40,7 +41,7 @@ class Namespace(contextlib.ExitStack):
     standby = property(lambda self: self.sites.eu if self.active is self.sites.us else self.sites.us)
 
     def activate(self, site, *flags):
-        print(self.sites.run("failover", "run", self.name, "--to", site.name, "--yes", "--wait-for-clients=0s", *flags))
+        self.sites.run("failover", "run", self.name, "--to", site.name, "--yes", "--wait-for-clients=0s", *flags)
         self.active = site
 
     def share(self):
@@ -61,7 +62,7 @@ class Namespace(contextlib.ExitStack):
         if self.lost:
             self.lost.start()
             self.lost = None
-            eventually(lambda: self.sites.run("lag"), within=60)
+            self.await_replication()
 
     def await_replication(self):
         path = f"{self.path}/stats"
@@ -240,6 +241,7 @@ def test_the_last_id_is_one_that_the_quorum_has(space):
     assert "Spark" in space.sites.run("failover", "plan", space.name, "--to=eu", "--message-ids=local", code=None)
 
 
+@pytest.mark.skipif(not IS_FULL, reason="runs in `make drills`")
 def test_a_reader_that_resumes_after_a_failback_gets_the_late_message(space):
     space.share()
     space.publish(b"a")
@@ -268,9 +270,10 @@ def test_real_clients_miss_nothing_when_a_series_starts_continues_and_ends(space
     for name in ("batches", "single"):
         applications.python(f"{space.name}/{name}", us.tls_url)
     applications.java(f"{space.name}/java", us.tls_url)
+    # Go's reader can skip a batch at any reconnect, even within one region.
     in_go = [
         space.enter_context(LibraryApplication("go", tmp_path, setup, f"{space.topic}-{mode}", mode))
-        for mode in ([] if MISSING["go"] else ["cumul-slow", "reader-slow"])
+        for mode in ([] if MISSING["go"] else ["cumul", "key"])
     ]
     space.publish(b"probe")
 
