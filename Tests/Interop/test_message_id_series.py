@@ -34,7 +34,7 @@ class Namespace:
         self.sites, self.name, self.topic = sites, f"acme/{name}", f"persistent://acme/{name}/t"
 
     def replicate(self, flags="--subscriptions"):
-        self.cli(f"replication enable --regions us,eu --retention 1d --from us {flags}")
+        self.cli(f"replication enable --regions us,eu --retention 1d {flags}")
         return self
 
     def cli(self, line, code=0):
@@ -76,7 +76,7 @@ def test_every_report_says_whether_ids_are_kept(sites):
     assert "Message IDs: local" in orders.cli("failover status") and not orders.renumberings()
 
     before = orders.status()
-    assert "step 4 of 4" in orders.run("--to us --message-ids shared --dry-run")
+    assert "step 4 of 4" in orders.cli("failover run --to us --message-ids shared --dry-run")
     assert orders.status() == before
     assert "are now shared" in orders.run("--to us --message-ids shared")
     orders.publish(us)
