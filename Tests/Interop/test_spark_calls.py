@@ -207,7 +207,10 @@ def test_the_admin_api_shows_and_takes_shared_ids(voters):
         assert str(stored[-1][0]) in voters.run("ledgers", "show", ids[-1][0], "--context=eu")
         assert "another region" in voters.run("ledgers", "show", ids[0][0], "--context=eu", code=1)
 
-        with drill.dropping(("us", "eu"), ("eu", "us")), contextlib.closing(eu.client()) as client:
+        us.kill()
+        with contextlib.ExitStack() as stack:
+            stack.callback(us.start)
+            client = stack.enter_context(contextlib.closing(eu.client()))
             client.create_producer(topic).send_async(b"41", None)
             eventually(lambda: len(listed(eu.admin("GET", f"{path}/internal-info"))) == 42)
             assert id_at("lastMessageId") == ids[-1] and listed(eu.admin("GET", f"{path}/internalStats")) == ids

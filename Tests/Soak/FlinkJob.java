@@ -34,6 +34,8 @@ public class FlinkJob {
     input(flink, args[2], settings).sinkTo(PulsarSink.<String>builder().setProperties(settings).setTopics(args[3])
         .setSerializationSchema(new SimpleStringSchema()).setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE).build());
     flink.execute();
+    // After a redirect, the Java client leaves a lookup thread running.
+    System.exit(0);
   }
 
   static DataStream<String> input(StreamExecutionEnvironment flink, String topic, Properties settings) {
