@@ -90,6 +90,13 @@ import Testing
     #expect(trail?.isUnbroken(since: .init(chosen)) == true && EpochTrail.lastUndrainedEpoch(of: home, trail) == 0)
   }
 
+  @Test(arguments: [false, true]) func anElectionWithoutATakeoverNeedsTheSurvivorsBacklog(isSlow: Bool) throws {
+    let home = try moving(moving(started(), to: "ap"), to: "us")
+    let scene = StepScene(starter: .winner, acceptsLoss: true, home: home, cause: .sickness, slow: isSlow ? ["ap"] : [])
+    let next = try #require(scene.play().activation).home
+    #expect(next.takeover == nil && next.series == (isSlow ? nil : home.series))
+  }
+
   @Test func earlierReleasesCanNeitherReadNorDropASeries() throws {
     let home = try started()
     var policies = NamespacePolicies()

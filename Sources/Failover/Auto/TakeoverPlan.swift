@@ -47,11 +47,14 @@ package struct TakeoverPlan: Sendable {
   /// Whether the region that served last should first send its backlog and its acknowledgements.
   package func drains(fenced: Set<String>) -> Bool { !isDrained && fenced.contains(from) }
 
+  /// Whether a third region may still have messages for the winner from the time when it was active.
+  var mayLackEarlierEpoch: Bool { !isDrained && policy.regions.count > 2 && known.previous ?? winner != winner }
+
   /// The survivor whose own backlog must arrive first. It may have been active before the region that served last, and a
   /// quorum of two let it acknowledge messages without the winner. A collection fetches only those of lost regions.
   /// - Parameter held: the regions whose messages the winner rejects.
   package func debtor(fenced: Set<String>, held: [String]) -> String? {
-    guard !isDrained, !policy.allowsLoss, let previous = known.previous, previous != winner else { return nil }
+    guard mayLackEarlierEpoch, !policy.allowsLoss else { return nil }
     return policy.regions.first { $0 != winner && $0 != from && fenced.contains($0) && !held.contains($0) }
   }
 

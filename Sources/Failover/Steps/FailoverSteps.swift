@@ -215,6 +215,10 @@ struct FailoverSteps: Sendable {
       let isLossAccepted: Bool = options.acceptsLoss || plan.isLossAccepted
       if !isLossAccepted { try requireNothingMissing(plan) }
       home = plan.activation(after: base, lost: lost, holds: options.holds, at: course.address, nowMs: nowMs)
+      // Likewise for a survivor whose backlog the election has not waited for.
+      if ids.isKept, home.takeover == nil, plan.mayLackEarlierEpoch, undrained[.drainSurvivor] != [] {
+        ids = .renumbered(RenumberingReason(.leftBehind, "a failover that allowed loss did not drain every region"))
+      }
       home = SeriesRules(base, choice: options.messageIDs).applying(ids, to: home)
       activation = FailoverDecision(home, basedOn: max(base, base.movingSubscriptions()))
       // The term has frozen the survivors, and a region that has not applied it counts as lost.

@@ -51,7 +51,6 @@ package struct HomeOperation: MeshOperation {
         try survey.requireNoHold()
         try survey.requireNoElections(of: namespace)
         try survey.requireStandbysOfSeries()
-        try survey.requireStandbysOfSeries()
       } catch { refusals = [FailoverPlan.explain(error, namespace)] }
     case .resetEpochs: steps = ["Start message ids at the lowest epoch again"]
     case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]

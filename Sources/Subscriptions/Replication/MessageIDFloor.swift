@@ -17,9 +17,20 @@ package struct MessageIDFloor {
   /// - Parameter isInSeries: a series ends before its IDs could fall, so only the acknowledgements of a region that was active
   ///   at the same time can matter. Older local ledgers must not raise the epoch, or the next failover would lower it again.
   package func epoch(atLeast current: Int, isInSeries: Bool) -> Int {
-    let next: Position? = isInSeries ? nil : index.log.firstPosition(atOrAfter: cursor.markDelete.advanced(by: 1))
-    let first: Int64 = LedgerNumbers.range(incarnation: index.local.incarnation).lowerBound
-    return level.epoch(for: next?.ledgerID ?? max(first, index.log.lastConfirmed.ledgerID), atLeast: current)
+    if isInSeries {
+      // Shared IDs lie below all IDs of this epoch, whichever range the other region has.
+      let isOfRival: Bool = level.epoch == current && level != MessageIDLevel(epoch: current, ledgerID: firstLedgerID)
+      return isOfRival ? level.nextEpoch.epoch : level.epoch(for: firstLedgerID, atLeast: current)
+    }
+    let next: Position? = index.log.firstPosition(atOrAfter: cursor.markDelete.advanced(by: 1))
+    return level.epoch(for: next?.ledgerID ?? max(firstLedgerID, index.log.lastConfirmed.ledgerID), atLeast: current)
+  }
+
+  private var firstLedgerID: Int64 { LedgerNumbers.range(incarnation: index.local.incarnation).lowerBound }
+
+  mutating func acknowledged(_ position: Position, by options: ConsumerOptions) {
+    guard let epoch = options.idEpoch else { return }
+    raise(to: MessageIDLevel(epoch: epoch, ledgerID: options.isInSeries ? firstLedgerID : position.ledgerID))
   }
 
   mutating func raise(to new: MessageIDLevel) {

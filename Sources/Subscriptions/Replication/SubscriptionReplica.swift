@@ -79,8 +79,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   }
 
   func acknowledgedCumulatively(_ position: Position, by consumer: SubscriptionConsumer) {
-    guard let epoch = consumer.options.idEpoch else { return }
-    idFloor.raise(to: MessageIDLevel(epoch: epoch, ledgerID: position.ledgerID))
+    idFloor.acknowledged(position, by: consumer.options)
   }
 
   /// Makes the consumers whose message IDs are too low connect again.

@@ -50,7 +50,7 @@ package struct EpochStartStore: Sendable {
     "\(origin.region)/\(origin.incarnation)"
   }
 
-  private var starts: EpochStarts { EpochStarts(local: local, properties: cursor.properties) }
+  var starts: EpochStarts { EpochStarts(local: local, properties: cursor.properties) }
 
   private func add(_ start: EpochStart, of origin: OriginKey) {
     var changed: EpochStarts = starts

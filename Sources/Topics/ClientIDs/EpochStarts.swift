@@ -28,6 +28,13 @@ struct EpochStarts: Equatable, Sendable {
       .filter { $0.first <= position || $0.adjoins(position) }.max { $0.first < $1.first }
   }
 
+  /// Whether some region had an entry before it began to publish in a later epoch than the entry's.
+  func follow(_ position: Position, of origin: OriginKey, in epoch: UInt32) -> Bool {
+    rows.contains { row in
+      row.start.epoch > epoch && row.start.watermarks.contains { OriginKey($0.origin) == origin && $0.last >= position }
+    }
+  }
+
   mutating func add(_ start: EpochStart, of origin: OriginKey) {
     rows.removeAll { $0.origin == origin && $0.start.first == start.first }
     rows.append(Row(origin: origin, start: start))

@@ -84,10 +84,19 @@ package struct TopicMarks: Sendable {
   }
 
   /// For the first new entry of a stream's frame.
-  func willStore(from origin: String, epoch: UInt32, isOvertaken: Bool, isTransactional: Bool) {
-    let reason: SeriesMark.Reason? = topic.markState?.enrolment?.reason(
-      receivingIn: topic.localCluster, from: origin, publishedIn: Int(epoch), isOvertaken: isOvertaken,
-      isTransactional: isTransactional, under: topic.fence?.home ?? NamespaceHome())
+  func willStore(
+    at position: Position, of origin: OriginKey, epoch: UInt32, isOvertaken: Bool, isTransactional: Bool, isHidden: Bool
+  ) {
+    guard let enrolment = topic.markState?.enrolment else { return }
+    let home: NamespaceHome = topic.fence?.home ?? NamespaceHome()
+    // The confirmation of a takeover finds a late commit, but only among the messages that its target lacked.
+    func isLeftToConfirmation() -> Bool {
+      if home.region == topic.localCluster { return home.takeover != nil }
+      return !isOvertaken || !topic.epochStarts.starts.follow(position, of: origin, in: epoch)
+    }
+    let reason: SeriesMark.Reason? = enrolment.reason(
+      receivingIn: topic.localCluster, from: origin.region, publishedIn: Int(epoch), isOvertaken: isOvertaken,
+      isTransactional: isTransactional && (isHidden || isLeftToConfirmation()), under: home)
     if let reason { note(reason) }
   }
 
@@ -109,8 +118,9 @@ package struct TopicMarks: Sendable {
   package func willGrant(_ request: TurnRequest) async throws {
     let store: PolicyStore = topic.services.policies
     guard store.unmarkedSeries(of: topic.name.namespace) != nil || request.mark != nil else { return }
-    if let notice = request.mark, store.unmarkedSeries(of: topic.name.namespace) == notice.series {
-      try await store.markSeries(notice.series, of: topic.name.namespace, notice.mark)
+    // After an interrupted comparison, the sender may be enrolled in a later attempt, whose ID is higher.
+    if let notice = request.mark, let own = store.unmarkedSeries(of: topic.name.namespace), own <= notice.series {
+      try await store.markSeries(own, of: topic.name.namespace, notice.mark)
     }
     let lacksEntries: Bool = await topic.perform { topic in
       // A relay passes the mark on with these entries.

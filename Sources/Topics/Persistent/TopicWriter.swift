@@ -192,10 +192,11 @@ struct TopicWriter: Sendable {
         }
         header.origin = mark.origin
         header.overtakenBy = enter(mark.origin?.publishEpoch ?? 0)
-        if topic.markState != nil {
+        if topic.markState != nil, let stamp = mark.origin {
           topic.marks.willStore(
-            from: origin.region, epoch: mark.origin?.publishEpoch ?? 0, isOvertaken: header.overtakenBy != 0,
-            isTransactional: send.isTransactional)
+            at: Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID), of: origin, epoch: stamp.publishEpoch,
+            isOvertaken: header.overtakenBy != 0, isTransactional: send.isTransactional,
+            isHidden: transactional[pending.indexInRun].map { $0.isRecord || $0.isVoid } ?? false)
         }
         stamp(&pending, &header, isLocal: false)
         var followers: Range<Int> = index..<index

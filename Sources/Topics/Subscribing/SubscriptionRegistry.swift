@@ -90,6 +90,8 @@ package struct SubscriptionRegistry: Sendable {
           subscription.replica?.idFloor.epoch(atLeast: $0, isInSeries: spec.options.isInSeries) ?? $0
         }
         let consumer = try subscription.addConsumer(options, type: spec.type, sink: sink)
+        // Its client would discard the shared IDs once the namespace has caught up with its epoch.
+        if options.isInSeries, options.idEpoch != spec.options.idEpoch { topic.marks.note(.rivalActivation) }
         subscription.noteUse()
         if spec.isReplicated, subscription.isDurable, !subscription.isFlaggedReplicated {
           subscription.setReplicationFlag(true)

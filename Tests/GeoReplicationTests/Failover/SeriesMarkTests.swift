@@ -8,6 +8,7 @@ import TopicLog
 @testable import Broker
 @testable import Catalog
 @testable import GeoReplication
+@testable import Subscriptions
 @testable import Topics
 
 @Suite(.oneCore) struct SeriesMarkRuleTests {
@@ -157,6 +158,58 @@ import TopicLog
       try await producer.send(1)
       await wait(for: 3, in: [mesh["eu"]])
       #expect(try await marks(mesh)["eu"] == .partialMessage)
+    }
+  }
+
+  @Test func aMarkReachesARegionThatMissedALaterEnrolment() async throws {
+    try await with { mesh, producer in
+      let series = try #require(mesh["us"].policies.unmarkedSeries(of: mesh.namespace))
+      try await mesh["us"].policies.enrol(mesh.namespace, inSeries: series + 1, regions: mesh.names)
+      await mesh["us"].broker.policyUpdater.policiesChanged(mesh.namespace)
+      try await producer.send(1) { $0.replicateTo = ["us"] }
+      try await producer.send(1)
+      await wait(for: 3, in: [mesh["eu"]])
+      #expect(try await marks(mesh)["eu"] == .partialMessage)
+    }
+  }
+
+  @Test(arguments: ["eu", "ap"]) func aLateTransactionMarksIfNoConfirmationWouldFindIt(region: String) async throws {
+    try await with(GeoMesh.triangle) { mesh, _ in
+      try await failOver(mesh, to: "eu")
+      try await TestProducer("eu", to: name, in: mesh["eu"]).send(1)
+      await wait(for: 3, in: mesh.regions)
+      let topic = try await mesh[region].broker.topics.existingTopic(name)
+      let (origin, last) = try #require(await topic.perform { $0.watermarks.first { $0.key.region == "us" } })
+      func isMarked(beyondStart offset: Int64, isHidden: Bool = false) async -> Bool {
+        await topic.perform {
+          $0.marks.willStore(
+            at: Position(ledgerID: last.ledgerID, entryID: last.entryID + offset), of: origin, epoch: 1,
+            isOvertaken: true, isTransactional: true, isHidden: isHidden)
+          return $0.marks.notice != nil
+        }
+      }
+      #expect(await !isMarked(beyondStart: 0, isHidden: true))
+      #expect(await isMarked(beyondStart: 1) == (region == "eu"))
+      #expect(await isMarked(beyondStart: 0))
+    }
+  }
+
+  @Test(arguments: [Int64(-1), 0, 1]) func aRivalsAcknowledgementRaisesTheConsumerAndMarks(range: Int64) async throws {
+    try await with { mesh, _ in
+      let broker = mesh["us"].broker
+      let topic = try await broker.topics.existingTopic(name)
+      let subscription = try await topic.openSubscription("s", initial: .earliest, properties: [:])
+      await topic.perform {
+        let ledger = $0.log.lastConfirmed.ledgerID + range << 33
+        subscription.replica?.idFloor.raise(to: MessageIDLevel(epoch: 1, ledgerID: ledger))
+      }
+      var spec = SubscribeSpec(
+        subscription: "s", type: .exclusive, options: ConsumerOptions(consumerID: 1, name: "c"), isDurable: true,
+        initial: .earliest, rollbackSeconds: 0, isReplicated: true, properties: [:])
+      _ = try await broker.idResolver.prepareIDs(for: &spec, on: .persistent(topic))
+      let consumer = try await LoadedTopic.persistent(topic).subscribe(spec, sink: SilentSink())
+      #expect(consumer.options.idEpoch == (range == 0 ? 1 : 2))
+      await eventually { try await marks(mesh)["us"] == (range == 0 ? nil : .rivalActivation) }
     }
   }
 

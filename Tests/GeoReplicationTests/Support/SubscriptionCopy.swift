@@ -10,7 +10,7 @@ import TopicLog
 @testable import Subscriptions
 @testable import Topics
 
-private final class SilentSink: ConsumerSink, Sendable {
+final class SilentSink: ConsumerSink, Sendable {
   let isWritable = true
   let probe: @Sendable () async -> Bool = { true }
   func sharesConnection(with other: any ConsumerSink) -> Bool { false }
