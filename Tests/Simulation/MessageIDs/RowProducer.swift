@@ -32,13 +32,17 @@ final class RowProducer: @unchecked Sendable {
   /// - Parameter only: its `replicate_to`.
   func publish(only: [String] = []) {
     var metadata = MessageMetadata(producerName: "rows", sequenceID: count, publishTimeMs: client.stage.nowMs)
-    metadata.replicateTo = only
-    switch only.isEmpty ? client.stage.dice.number(0...3) : 0 {
+    (metadata.replicateTo, metadata.partitionKey) = (only, "\(count)")
+    // The check of a restored table takes each chunk for a value.
+    let hasChunks: Bool = client.witness.story.series?.hasBackups == false
+    switch only.isEmpty ? client.stage.dice.number(0...(hasChunks ? 3 : 2)) : 0 {
     case 0, 1: enqueue(["row \(count)"], metadata, ByteBuffer(string: "row \(count)"))
     case 2:
       let names: [String] = (0..<3).map { "row \(count).\($0)" }
       var batch = BatchBuilder()
-      for name in names { batch.append(metadata: SingleMessageMetadata(), payload: ByteBuffer(string: name)) }
+      for name in names {
+        batch.append(metadata: SingleMessageMetadata(partitionKey: name), payload: ByteBuffer(string: name))
+      }
       metadata.numMessagesInBatch = 3
       enqueue(names, metadata, batch.finish())
     default:

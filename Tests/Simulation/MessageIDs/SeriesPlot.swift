@@ -84,8 +84,10 @@ struct SeriesPlot {
     // The books and the backups do not expect a region to go back in time, or all regions to become active again.
     let isPlain: Bool = incident == .restoredStandby || incident == .release
     if !isPlain, dice.percent(25) { story.transactions = TransactionPlot(plainPeer: nil, hasExpiry: false) }
+    // A backup loads the topics that a failover must leave alone.
+    let allowsBackups: Bool = !isPlain && story.election?.steps.contains(.killBesideIdleTopics) != true
     story.series = SeriesPlot(
-      start: dice.pick(starts), holds: holds, hasBackups: !isPlain && dice.percent(10), incident: incident,
+      start: dice.pick(starts), holds: holds, hasBackups: allowsBackups && dice.percent(10), incident: incident,
       incidentStep: dice.number(0...1))
     return story
   }
