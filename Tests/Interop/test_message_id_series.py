@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 
 import pulsar
 import pytest
@@ -84,6 +85,7 @@ def test_every_report_says_whether_ids_are_kept(sites):
     assert len(shared) == 2 and shared[0] > local[0]
     assert "Message IDs were kept" in orders.run("--to us --message-ids shared")
     assert "A failover to eu keeps them" in orders.cli("failover status") and orders.findings("--to eu") == []
+    assert "no longer be shared" in orders.cli("failover plan --to us --message-ids local")
     output = orders.run("--to eu")
     assert "Message IDs will be kept" in output and "Message IDs were kept" in output
     assert orders.ids(eu) == shared
@@ -114,7 +116,8 @@ def test_a_failed_start_is_explained_and_history_with_local_ids_is_named(sites):
     assert "billing" in refusal and "--subscriptions" in refusal
     assert mixed.ids(us) == before and "billing" in mixed.cli("failover status")
 
-    mixed.replicate()
+    remedy = re.search("`meridian (replication enable .*?)`", refusal)[1]
+    sites.run(*remedy.replace("REGIONS", "us,eu").split())
     assert "keep local IDs" in mixed.run("--to us --message-ids shared")
     assert mixed.status()["messageIds"]["standbys"]["eu"]["hasLocalHistory"]
     mixed.publish(us)
@@ -134,7 +137,7 @@ def test_a_file_and_auto_enable_keep_the_choice_unless_they_state_one(sites, tmp
     def enable(flags="", code=0):
         return declared.cli(f"failover auto enable --active us --continue-alone {flags}", code)
 
-    apply("messageIds: shared", "--yes")
+    assert "unreplicated subscription" in apply("messageIds: shared", "--yes")
     before = declared.status()
     assert not before["messageIds"]["standbys"]["eu"]["changes"]
     apply("messageIds: shared", "--dry-run")

@@ -65,9 +65,11 @@ package struct RenumberingReason: Codable, Hashable, Sendable, Error {
     case .unknownEpoch, .unchecked: return "When all regions answer and have caught up, run \(start)"
     case .fewEpochs: return "Run `meridian failover reset-epochs \(namespace)`, and then \(start)"
     case .unsupported: return "When all brokers and voters have this release of Meridian, run \(start)"
-    case .differentMessages: return "When all regions have the same messages (see `meridian verify`), run \(start)"
+    case .differentMessages:
+      return "When all regions have the same messages (see `meridian verify \(namespace)`), run \(start)"
     case .unreplicatedSubscription:
-      return "Replicate all subscriptions (`meridian replication enable --subscriptions`), and run \(start)"
+      return "Replicate all subscriptions "
+        + "(`meridian replication enable \(namespace) --regions REGIONS --subscriptions`), and run \(start)"
     }
   }
 }

@@ -33,7 +33,8 @@ package struct SeriesMark: Codable, Hashable, Sendable, CustomStringConvertible 
     case .partialMessage: "send every message to all regions, and wait until retention has removed the others"
     case .pulsarMessage: "stop replicating the namespace with Apache Pulsar"
     case .unreplicatedSubscription: "replicate all subscriptions with `meridian replication enable --subscriptions`"
-    case .gap, .deletion, .truncation: "refill the topic, or wait until all regions retain the same messages"
+    case .gap, .deletion, .truncation:
+      "refill the topic (see `meridian replication refill --help`), or wait until all regions retain the same messages"
     case .indexFull: "shorten the topic's retention"
     default: nil
     }

@@ -17,11 +17,14 @@ struct MessageIDCheck {
     }
     let hasSeries: Bool = plan.survey.home.series != nil
     var (text, remedy): (String, String) = ("message IDs will change\(report.cause)", report.remedy ?? "")
-    if report.choice == .local {
+    if report.choice == .local, hasSeries {
+      text = "message IDs will change now and in every later failover, because they will no longer be shared"
+      remedy = "First let bounded jobs finish, and stop Spark."
+    } else if report.choice == .local {
       text = "message IDs will change, as in every failover with local IDs"
       remedy = "If applications store IDs, as Flink and Spark do, choose --message-ids shared for later failovers."
     } else if report.isShared {
-      remedy = "With --message-ids shared, later failovers keep them. First let bounded jobs finish, and stop Spark."
+      remedy = "First let bounded jobs finish, and stop Spark. Later failovers keep the new IDs."
     } else if report.reason?.kind == .unconfirmed {
       remedy += " If you cannot wait, run a planned failover with --message-ids shared afterwards."
     }

@@ -1,5 +1,6 @@
 import Catalog
 import Failover
+import MeshHealth
 
 /// Puts a choice of message IDs into effect without moving the namespace, for a mesh file or automatic failover.
 package struct MessageIDSetup: Sendable {
@@ -28,7 +29,11 @@ package struct MessageIDSetup: Sendable {
     guard plan.messageIDs.takesEpoch || plan.home.messageIDs != choice else { return [] }
     guard let report = try await operation.run(plan, progress: { _ in }).messageIDs else { return [] }
     try require(report, of: namespace)
-    return report.resultLines
+    // The operator does not see this plan, and the first ordinary consumer would end the sharing.
+    let notices: [Finding] = plan.findings.filter {
+      report.isShared && $0.code == .messageIDs && $0.severity == .notice
+    }
+    return report.resultLines + notices.map { "\($0.text). \($0.remedy)" }
   }
 
   private func prepare(_ namespace: NamespaceName, in regions: RegionSet) async throws -> (
