@@ -132,10 +132,17 @@ package struct FailoverCoordinator: Sendable {
 
   /// Makes all regions active.
   package func release() async throws -> Outcome {
-    let survey = await survey()
+    var survey = await survey()
     try survey.requireNoHold()
     try survey.requireNoElections(of: namespace)
     try survey.requireStandbysOfSeries()
+    if survey.home.series != nil {
+      // If the active region is lost just after storing the release, no standby may continue the series.
+      let warned: NamespaceHome = survey.home.noting(RenumberingReason(.noSeries, "a release was begun"))
+      survey.unreachable = try await driver.conclude(warned, survey).unconfirmed
+      try survey.requireStandbysOfSeries()
+      for region in survey.states.keys { survey.states[region]?.home = warned }
+    }
     let next = survey.home.releasing(unreachable: Set(survey.unreachable.keys), nowMs: WallClock.nowMs())
     return try await driver.conclude(next, survey)
   }

@@ -138,7 +138,10 @@ class Drill(Topology):
             self.applications.append(Application(name, self.directory, self.urls["us"], token, *urls))
         eventually(lambda: all(one.events["receipt"] for one in self.applications), 180, what="the applications run")
         self.flows(seconds=3 if IS_FULL else 0.3)
-        eventually(lambda: all(one["code"] == "messageIds" for one in self.failover("plan --to eu")["findings"]), what="the plan finds nothing")
+        eventually(
+            lambda: all(one["code"] == "messageIds" for one in self.failover("plan --to eu")["findings"]),
+            what="the plan finds nothing",
+        )
         self.since = time.time()
 
     def flows(self, seconds=0.3):
