@@ -13,6 +13,8 @@ import Testing
       var homes = ["us": NamespaceHome(), "eu": NamespaceHome(), "ap": NamespaceHome()]
       var down: Set<String> = []
       var stuck: Set<String> = []
+      /// The regions that go down as soon as they have stored a release.
+      var frail: Set<String> = []
       var random: UInt64 = 0
       var mostWriters = 0
 
@@ -53,6 +55,10 @@ import Testing
         guard !all.down.contains(name), var own = all.homes[name] else { throw Killed() }
         if own <= base ?? own { own = max(own, home) }
         all.homes[name] = own
+        if own.region == nil, all.frail.contains(name) {
+          all.down.insert(name)
+          throw Killed()
+        }
         all.mostWriters = max(all.mostWriters, all.writers.count)
         var state = FailoverState(
           namespace: "public/default", region: name, home: own, address: address(name),
@@ -119,6 +125,23 @@ import Testing
     #expect(world.now.writers == ["eu"])
     #expect(try await world.coordinator().cancel().home.epoch == 0)
     #expect(world.now.writers.count == 3)
+  }
+
+  @Test(arguments: [false, true]) func noStandbyContinuesASeriesAfterAnUnheardRelease(releases: Bool) async throws {
+    let world = try await World.activeInUS()
+    var shared = SharedMessageIDs()
+    shared.series = MessageIDSeries(id: 1, firstEpoch: 1, firstRegion: "us", hasLocalHistory: false)
+    world.state.withLockedValue { all in
+      for name in all.homes.keys { all.homes[name]?.sharedIDs = shared }
+      if releases { all.frail = ["us"] } else { all.down = ["us"] }
+    }
+    if releases {
+      await #expect(throws: FailoverError.self) { try await world.coordinator().release() }
+      #expect(world.now.homes["us"]?.epoch == 2)
+    }
+    var options = FailoverCoordinator.Options()
+    options.isForced = true
+    #expect(try await world.coordinator().run(to: "eu", options).home.series == (releases ? nil : shared.series))
   }
 
   @Test func forceOutranksAnActivationThatNobodyHeardOf() async throws {
