@@ -38,8 +38,8 @@ class Query:
     def __init__(self, client, topic, max_bytes):
         self.client, self.topic, self.max_bytes = client, topic, max_bytes
         self.cursor = client.consumer(topic=topic, subscription=f"spark-{max_bytes}")
-        self.reached = self.end = EARLIEST
-        self.rows, self.reader = [], None
+        self.start = self.reached = self.end = EARLIEST
+        self.rows, self.batch, self.reader, self.is_retry = [], [], None, False
 
     def plan(self, site):
         """Chooses the end of the next batch. Returns whether there is one."""
@@ -65,19 +65,27 @@ class Query:
             self.reader = retried(self.client.reader_at, topic=self.topic, id=self.reached)
             assert self.reached == EARLIEST or self.reader.receive().message_id() == self.reached, self.topic
         message = self.reader.receive()
-        # After a reconnect, an inclusive reader of the Java client gets its last message again.
-        if message.message_id() != self.reached:
-            assert self.reached < message.message_id() <= self.end, self.topic
-            self.reached = message.message_id()
-            self.rows.append(int(message.value()))
+        previous, self.reached = self.reached, message.message_id()
+        assert previous <= self.reached <= self.end, self.topic
+        self.batch.append(int(message.value()))
+        # After a reconnect, an inclusive Java reader gets its last message again. Spark then runs the task again.
+        if self.reached == previous:
+            print(f"{self.topic}: message {previous} was repeated")
+            assert not self.is_retry
+            self._close_reader()
+            self.reached, self.is_retry = self.start, True
+
+    def _close_reader(self):
+        self.reader.close()
+        self.reader, self.batch = None, []
 
     def finish(self):
         while self.reached != self.end:
             self.read_one()
-        if self.reader:
-            self.reader.close()
-            self.reader = None
-            retried(self.cursor.seek, id=self.end)
+        self.rows += self.batch
+        self._close_reader()
+        self.start, self.is_retry = self.end, False
+        retried(self.cursor.seek, id=self.end)
 
     def catch_up(self, site):
         while self.plan(site):
