@@ -14,7 +14,7 @@ import Testing
     var homes = ["us": MandateSketch.activeInUS, "eu": MandateSketch.activeInUS]
     var mandate = MandateSketch()
     var down: Set<String> = []
-    var isStuck = false
+    var stuck: String?
     var orders: [String] = []
 
     mutating func electEU(isDrained: Bool) {
@@ -43,7 +43,7 @@ import Testing
           destinations: world.homes.keys.filter { $0 != name })
         state.auto = AutoFailoverState(namespace: "public/default", voter: name, vote: vote)
         if vote.mandate.holder == name { state.auto?.leaseLeftMs = 8000 }
-        if world.isStuck, name == "us", state.home.transition != nil { state.pending = ["a backlog"] }
+        if world.stuck == name, state.home.transition != nil { state.pending = ["a backlog"] }
         return state
       }
     }
@@ -74,8 +74,9 @@ import Testing
   private var orders: [String] { world.withLockedValue { $0.orders } }
 
   private var coordinator: FailoverCoordinator {
-    FailoverCoordinator(
-      .publicDefault, sites: ["us": Site(name: "us", world: world), "eu": Site(name: "eu", world: world)])
+    var sites: [String: any FailoverSite] = [:]
+    for name in world.withLockedValue({ $0.homes.keys }) { sites[name] = Site(name: name, world: world) }
+    return FailoverCoordinator(.publicDefault, sites: sites)
   }
 
   private func force(acceptsLoss: Bool = false, overrules: Bool = false) async throws -> NamespaceHome {
@@ -108,9 +109,20 @@ import Testing
   }
 
   @Test(arguments: [false, true]) func aHolderThatAnswersHandsOver(isStuck: Bool) async throws {
-    world.withLockedValue { $0.isStuck = isStuck }
+    world.withLockedValue { $0.stuck = isStuck ? "us" : nil }
     #expect(try await force().region == "eu")
     #expect(orders == ["eu prepare", isStuck ? "us handOver" : "us handOver drained"])
+  }
+
+  @Test(arguments: [false, true]) func aSeriesNeedsTheThirdRegionDrainedToo(isShared: Bool) async throws {
+    var (home, shared) = (MandateSketch.activeInUS, SharedMessageIDs())
+    shared.series = MessageIDSeries(id: 1, firstEpoch: 1, firstRegion: "us", hasLocalHistory: false)
+    home.sharedIDs = isShared ? shared : nil
+    world.withLockedValue {
+      ($0.homes, $0.mandate.policy, $0.stuck) = (["us": home, "eu": home, "ap": home], MandateSketch.trio, "ap")
+    }
+    #expect(try await force().region == "eu")
+    #expect(orders.last == (isShared ? "us handOver" : "us handOver drained"))
   }
 
   @Test func aStandbyThatIsNotEligibleNeedsAllowLoss() async throws {

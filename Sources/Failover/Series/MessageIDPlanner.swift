@@ -27,7 +27,10 @@ struct MessageIDPlanner: Sendable {
     let (plan, wantsSeries): (MessageIDPlan, Bool) = draft()
     if let refusal = plan.refusal { throw FailoverError(.refused, refusal) }
     guard wantsSeries else { return plan }
-    if survey.home.messageIDs == .local { adopt(try await driver.conclude(survey.home.choosing(.shared), survey).home) }
+    // Enrolling erases marks that may not have reached every region, so none of them may continue the old series.
+    let next: NamespaceHome =
+      survey.home.series == nil ? survey.home.choosing(.shared) : survey.home.noting(plan.outlook.reason)
+    if next != survey.home { adopt(try await driver.conclude(next, survey).home) }
     let id: Int64 = WallClock.nowMs() * 1000 + Chance.number(in: Int64(0)...999)
     return await starting(plan, id: id) { await $0.prepare(attempt: id) }
   }

@@ -210,7 +210,10 @@ struct FailoverSteps: Sendable {
       activation = FailoverDecision(home, basedOn: base)
       if collection.isExhaustive, course.steps.contains(.drain), !lost.isEmpty { activation.isCollected = true }
       return .decide(activation, in: course.target)
-    case .voted(let plan): return plan.order(isDrained: undrained[.moveSubscriptions]?.contains(plan.holder) == false)
+    case .voted(let plan):
+      let slow: Set<String> = undrained[.moveSubscriptions] ?? [plan.holder]
+      // A series also depends on the third region, whose backlog the winner fetches only after an undrained handover.
+      return plan.order(isDrained: ids.isKept ? slow.isSubset(of: [course.target]) : !slow.contains(plan.holder))
     case .elected(let plan):
       let isLossAccepted: Bool = options.acceptsLoss || plan.isLossAccepted
       if !isLossAccepted { try requireNothingMissing(plan) }

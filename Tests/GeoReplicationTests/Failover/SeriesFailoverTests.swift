@@ -92,7 +92,12 @@ import Testing
       #expect(outcome.home.series == nil && outcome.messageIDs.reason?.kind == .marked)
       #expect(try await run(mesh, to: "us").home.series?.firstEpoch == 4)
       try await marking("ap", in: mesh)()
-      #expect(try await run(mesh, to: "us", .shared).home.series?.firstEpoch == 5)
+      let (standby, namespace) = (mesh["eu"].policies, mesh.namespace)
+      let restart = try await run(mesh, to: "us", .shared, at: .draining) {
+        let home = try await standby.policies(for: namespace).home
+        #expect(home?.sharedIDs?.setback?.kind == .marked)
+      }
+      #expect(restart.home.series?.firstEpoch == 5)
     }
   }
 
