@@ -137,7 +137,7 @@ def test_a_file_and_auto_enable_keep_the_choice_unless_they_state_one(sites, tmp
     def enable(flags="", code=0):
         return declared.cli(f"failover auto enable --active us --continue-alone {flags}", code)
 
-    assert "unreplicated subscription" in apply("messageIds: shared", "--yes")
+    apply("messageIds: shared", "--yes")
     before = declared.status()
     assert not before["messageIds"]["standbys"]["eu"]["changes"]
     apply("messageIds: shared", "--dry-run")
@@ -154,6 +154,12 @@ def test_a_file_and_auto_enable_keep_the_choice_unless_they_state_one(sites, tmp
     declared.publish(sites.us, disable_replication=True)
     eventually(declared.renumberings)
     assert declared.status()["auto"]["voters"]["us"]["eligibleStandbys"] == ["eu"]
+
+
+def test_a_file_without_replicated_subscriptions_gets_a_note(sites, tmp_path):
+    path = tmp_path / "mesh.yaml"
+    path.write_text(FILE.split("acme/declared")[0] + "acme/bare: { retentionTime: 1d, messageIds: shared }")
+    assert "replication enable acme/bare --regions eu,us --subscriptions" in sites.run("mesh", "apply", path, "--yes")
 
 
 @V0_3_0.required
