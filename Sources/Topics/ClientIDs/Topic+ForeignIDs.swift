@@ -93,7 +93,12 @@ extension Topic {
       ClientMessageIDs.range(of: position) == ClientMessageIDs.range(of: end)
     else { return nil }
     var search: ViewSearch = ViewSearch(subscriptionSync.requireHost().index)
-    let read: OriginVector = try await search.vector(before: position).filter { !$0.key.isPulsar }
+    var read: OriginVector = try await search.vector(before: position).filter { !$0.key.isPulsar }
+    // The other region may still have the later entries that compaction has removed here.
+    let local = OriginKey(region: localCluster, incarnation: incarnation)
+    read[local] = read[local].map {
+      min($0, Position(ledgerID: position.ledgerID, entryID: max(0, position.entryID) - 1))
+    }
     let entry: ReadPosition.Mark? = try await search.origin(ofEntryAt: position).map { .init($0.origin, $0.position) }
     return ReadPosition(
       unread: read.map { ReadPosition.Mark($0.key, $0.value.successor) }.sorted { $0.incarnation < $1.incarnation },

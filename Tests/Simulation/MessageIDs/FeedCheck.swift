@@ -75,10 +75,18 @@ final class FeedCheck {
 
   /// Where entries are removed, the other copy of a resent message can remain.
   private func isSentOnce(_ row: Row) -> Bool {
-    guard row.name.hasPrefix("event "), let number = Int(row.name.dropFirst(6)) else {
-      return !witness.story.has(.faults)
-    }
-    return witness.events[number].attempts.count == 1
+    event(of: row).map { $0.attempts.count == 1 } ?? !witness.story.has(.faults)
+  }
+
+  /// A region cannot tell where it had the replicated messages that it has compacted away and trimmed.
+  private func mayBeGone(_ row: Row, fromIssuerOf id: MessageID) -> Bool {
+    guard isTrimmed, let event = event(of: row) else { return false }
+    let isOwn: Bool = event.attempts == [series.issuer(of: id)?.number] && !witness.story.steps.contains(.replace)
+    return !isOwn && (event.isDeletion || witness.events.contains { $0 !== event && $0.key == event.key })
+  }
+
+  private func event(of row: Row) -> Event? {
+    row.name.hasPrefix("event ") ? Int(row.name.dropFirst(6)).map { witness.events[$0] } : nil
   }
 
   func lostEnd(in now: Listing) -> String? {
@@ -118,7 +126,8 @@ final class FeedCheck {
     if let refusal = reader.refusal { return isExact ? "is refused: \(refusal)" : nil }
     guard reader.end != nil else { return "cannot connect: \(reader.lastError)" }
     let received: Set<String> = Set(reader.rows.map(\.name))
-    if let row = bookmark.unread(in: now, isTrimmed: isTrimmed).first(where: { !received.contains($0.name) }) {
+    let missing: [Row] = bookmark.unread(in: now, isTrimmed: isTrimmed).filter { !received.contains($0.name) }
+    if let row = missing.first(where: { isExact || !mayBeGone($0, fromIssuerOf: reader.start) }) {
       return "misses \(series.show([row]))"
     }
     // After a step back, a library takes the previous batch again.

@@ -130,10 +130,14 @@ final class SeriesHistory: @unchecked Sendable {
     }
   }
 
+  func issuer(of id: MessageID) -> RegionLife? {
+    mesh.history.lives.first { $0.hasCreated(ledger: id.data.stored.ledgerID) }
+  }
+
   /// The level, the life of the region whose position it is, and that position, as in `3/eu1.12:0`.
   func show(_ id: MessageID) -> String {
     let ledger: Int64 = id.data.stored.ledgerID
-    guard let life = mesh.history.lives.first(where: { $0.hasCreated(ledger: ledger) }) else { return "\(id)" }
+    guard let life = issuer(of: id) else { return "\(id)" }
     let number: Int64 = ledger - LedgerNumbers.range(incarnation: life.incarnation).lowerBound
     return "\(id.level)/\(life.name)\(life.number).\(number):\(id.entryID)"
       + (id.batchIndex < 0 ? "" : "#\(id.batchIndex)")
