@@ -87,11 +87,13 @@ final class SeenMessage: CustomStringConvertible {
 
   func isAcknowledged(by subscription: String) -> Bool { acknowledgements[subscription]?.presentSinceMs != nil }
 
+  private func isCleared(in bits: [Int64]?) -> Bool { (bits?.first ?? -1) >> content.batchIndex & 1 == 0 }
+
   func observe(_ cursor: TopicCursor, nowMs: Int64) {
     var state: Acknowledgement = acknowledgements[cursor.name] ?? .init()
-    if cursor.isAcknowledged(position)
-      || (cursor.remainingBatchBits(position)?.first ?? -1) >> content.batchIndex & 1 == 0
-    {
+    // An acknowledgement in the view includes what compaction has removed before it, which the log can still have.
+    let remaining: [[Int64]?] = [cursor.remainingBatchBits(position), cursor.inView.remainingBits(at: position)]
+    if cursor.isAcknowledged(position) || cursor.inView.contains(position) || remaining.contains(where: isCleared) {
       (state.presentSinceMs, state.wasPresent) = (state.presentSinceMs ?? nowMs, true)
     } else {
       state.presentSinceMs = nil
