@@ -25,8 +25,10 @@ final class ReadAccount: @unchecked Sendable {
     guard !isWaiting else { return false }
     if budget.take(bytes) { return true }
     isWaiting = true
-    budget.wait(for: max(1, bytes)) { [self, loop = subscription.eventLoop, weak subscription] in
-      loop.execute { [self, weak subscription] in
+    // The wait must not keep a closed subscription's account alive, because it may be waiting for that account's bytes.
+    budget.wait(for: max(1, bytes)) { [weak self, budget, loop = subscription.eventLoop, weak subscription] in
+      loop.execute { [weak self, weak subscription] in
+        guard let self else { return budget.charge(-max(1, bytes)) }
         (isWaiting, granted) = (false, max(1, bytes))
         subscription?.dispatch()
         budget.charge(-exchange(&granted, with: 0))

@@ -328,7 +328,8 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
       mesh.regions.flatMap(\.brokers).flatMap(\.topics).first { topics.contains($0.name) }
         .map { "\($0.name) is not unloaded" }
     }
-    idleTopics = topics
+    // A backup loads every topic for a new base, which is due once per keep period.
+    idleTopics = mesh.shape.backup?.policy.keepMs ?? .max < 60_000 ? [] : topics
     let end: () -> Void = try strike(.kill)
     // A broker that starts checks its unloaded topics.
     idleTopics = []
