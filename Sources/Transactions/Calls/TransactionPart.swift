@@ -45,6 +45,8 @@ package struct TransactionPart: Codable, Hashable, Sendable {
   /// The latest epoch that the topic has entered. No entry of an earlier epoch can change the part any more, if this
   /// region is the active one.
   package var enteredEpoch: Int = 0
+  /// An epoch in which the topic was still empty, as in a rebuilt region. Nil if none is known.
+  package var emptyInEpoch: Int?
   /// The other regions that the topic is replicated to.
   package var destinations: [String] = []
   /// True if the topic was loaded after the enrolment, and needs it again to learn the ``TransactionReach``.

@@ -95,6 +95,22 @@ import Testing
     #expect(result == (isReleased ? .end(.committed, .lost) : .end(.void, .failover)))
   }
 
+  @Test func whatATopicOfARebuiltRegionLacksIsHistory() {
+    var standing = NamespaceStanding(epoch: 2, activeRegion: "us", entry: .forced)
+    standing.previousRegion = "eu"
+    func result(_ topics: [TopicName], emptyIn epoch: Int?) -> ReplicaRules.Step {
+      let parts = topics.map { part($0, .committed) { ($0.contents, $0.emptyInEpoch) = (.awaited, epoch) } }
+      return step(parts, standing) {
+        ($0.told, $0.arrival) = (.ended(.committed, isFinished: true, isVerdict: true), .delivered(lastGapMs: nil))
+      }
+    }
+    #expect(result([a, b], emptyIn: 2) == .end(.committed, .lost))
+    #expect(result([a, b], emptyIn: 1) == .end(.void, .failover))
+    #expect(result([a, b], emptyIn: nil) == .end(.void, .failover))
+    // The other topic may have stored its whole part as late.
+    #expect(result([a], emptyIn: 2) == .end(.void, .failover))
+  }
+
   @Test func anArrivalCheckCountsAfterItWasRepeated() {
     let bench = CoordinatorBench(region: "eu", standby)
     let parts = [part(a, .committed) { $0.contents = .awaited }]

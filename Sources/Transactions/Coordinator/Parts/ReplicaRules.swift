@@ -117,9 +117,11 @@ struct ReplicaRules {
       !begins.isEmpty && parts.allSatisfy { $0.region != region && $0.epoch >= standing.epoch - knownEpochs }
     let mayBeLate: Bool =
       isJudged && !isOwn && !hasStoodBy && parts.contains { standing.entry(after: $0.epoch) != .drained }
-    let isAllHere: Bool =
-      parts.count >= marker?.participants ?? .max && parts.allSatisfy { $0.begin != nil && $0.contents == .whole }
-    return mayBeLate && !isAllHere ? .end(.void, .failover) : release
+    // A topic that was empty in this epoch has stored everything as a standby, even if an earlier incarnation was active.
+    let hasNothingLate: Bool =
+      parts.count >= marker?.participants ?? .max
+      && parts.allSatisfy { $0.begin != nil && ($0.contents == .whole || $0.emptyInEpoch == standing.epoch) }
+    return mayBeLate && !hasNothingLate ? .end(.void, .failover) : release
   }
 
   /// Whether a later active region may have added messages. Its resume records may not have arrived.
