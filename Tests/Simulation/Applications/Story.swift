@@ -115,6 +115,9 @@ struct Story {
       ? TransactionPlot.milestones : election == nil ? Self.milestones : ElectionPlot.milestones
   }
 
+  /// Whether a forced failover may leave acknowledged messages behind.
+  var allowsLoss: Bool { election?.durability.allowsLoss ?? !has(.quorum) }
+
   func has(_ feature: Feature) -> Bool { features.contains(feature) }
 
   func configure(_ broker: inout BrokerConfiguration) {

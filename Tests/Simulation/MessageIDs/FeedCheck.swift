@@ -101,7 +101,7 @@ final class FeedCheck {
   }
 
   /// Spark builds its end IDs from the ledgers, counting each from entry 0.
-  /// - Parameter isDense: whether the topic has no hidden entries or records.
+  /// - Parameter isDense: whether the topic has no hidden entries or records, and each epoch has begun a ledger.
   func mismatch(of stats: TopicInternalStats, with now: Listing, isDense: Bool) -> String? {
     let counts: [Int64] = stats.ledgers.dropLast().map(\.entries) + [stats.currentLedgerEntries]
     let limits: [MessageID] = zip(stats.ledgers, counts).map { MessageID(ledgerID: $0.ledgerId, entryID: $1) }
@@ -126,7 +126,11 @@ final class FeedCheck {
     if let refusal = reader.refusal { return isExact ? "is refused: \(refusal)" : nil }
     guard reader.end != nil else { return "cannot connect: \(reader.lastError)" }
     let received: Set<String> = Set(reader.rows.map(\.name))
-    let missing: [Row] = bookmark.unread(in: now, isTrimmed: isTrimmed).filter { !received.contains($0.name) }
+    // Without a quorum, a lost region keeps showing the transactions that its successor has made void.
+    let mayBeVoid: Bool = !isExact && series.hasTakeover && witness.story.allowsLoss && Bank.topics.contains(feed.topic)
+    let missing: [Row] = bookmark.unread(in: now, wasPartial: isTrimmed || mayBeVoid).filter {
+      !received.contains($0.name)
+    }
     if let row = missing.first(where: { isExact || !mayBeGone($0, fromIssuerOf: reader.start) }) {
       return "misses \(series.show([row]))"
     }

@@ -34,14 +34,14 @@ struct Bookmark {
   }
 
   /// The rows of a later listing that the application still needs. A reader may miss the local messages of a region that it has
-  /// left, and what had been trimmed where it began.
-  func unread(in later: Listing, isTrimmed: Bool) -> [Row] {
+  /// left, and what was trimmed or void where it began.
+  func unread(in later: Listing, wasPartial: Bool) -> [Row] {
     let (read, listed): (Set<String>, Set<String>) = (
       Set(listing.rows[...index].map(\.name)), Set(listing.rows.map(\.name))
     )
     return later.rows.filter {
       $0.isForAllRegions && !read.contains($0.name)
-        && (!isTrimmed || listed.contains($0.name) || $0.publishTimeMs > listing.atMs)
+        && (!wasPartial || listed.contains($0.name) || $0.publishTimeMs > listing.atMs)
     }
   }
 }

@@ -43,7 +43,7 @@ final class StreamJobs: @unchecked Sendable {
     mesh.history.padding = 1000
     try add(Self.busy)
     consumers = [true, false].map { LaggingConsumer(of: Self.busy, isCumulative: $0, client, series) }
-    if story.election.map({ !$0.durability.allowsLoss }) ?? story.has(.quorum) {
+    if !story.allowsLoss {
       consumers[0].onLastID = checks[0].remember
     }
     try stage.run(atMost: .seconds(30)) { consumers.allSatisfy(\.hasSubscribed) ? nil : "the jobs cannot subscribe" }

@@ -23,7 +23,7 @@ final class Books: @unchecked Sendable {
   var stage: Stage { witness.stage }
   var story: Story { witness.story }
   /// Whether a forced failover may void a confirmed commit.
-  var allowsLoss: Bool { story.election?.durability.allowsLoss ?? !story.has(.quorum) }
+  var allowsLoss: Bool { story.allowsLoss }
   /// A clock that has jumped can end a transaction at once, or an hour late.
   var hadWrongClock: Bool { history.lives.contains(where: \.hadWrongClock) }
 
