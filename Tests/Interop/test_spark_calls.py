@@ -10,6 +10,7 @@ import pulsar
 import pytest
 
 from auto_drills import TIMEOUT, AutoDrill, Voters
+from drills import IS_FULL
 from java_transactions import Java, JavaError, needs_java
 from meridian import eventually, quiet
 
@@ -158,15 +159,17 @@ def test_batches_end_at_their_ids_through_planned_and_automatic_failovers(voters
                 begin_batches(source)
                 move(drill, target.name)
                 finish_batches(target)
-            begin_batches(us)
-            with drill.killed("us"):
-                drill.await_failover()
-                finish_batches(eu)
-                begin_batches(eu)
-            drill.await_settled("eu")
-            drill.await_ok()
-            move(drill, "us")
-            finish_batches(us)
+            # The loss of a region takes another minute, so only `make drills` includes it.
+            if IS_FULL:
+                begin_batches(us)
+                with drill.killed("us"):
+                    drill.await_failover()
+                    finish_batches(eu)
+                    begin_batches(eu)
+                drill.await_settled("eu")
+                drill.await_ok()
+                move(drill, "us")
+                finish_batches(us)
         publish(us, topics["idle"], [40])
         for query in idle + busy:
             query.catch_up(us)
