@@ -16,8 +16,6 @@ final class Stage: LogHandler, @unchecked Sendable {
   private(set) var digest: UInt64 = 0
   /// Is called whenever ``run(atMost:until:)`` has advanced the time.
   var afterStep: () -> Void = {}
-  /// Whether a topic could not open the ledger for a new epoch, and went on in its old one.
-  private(set) var hasLedgerAcrossEpochs: Bool = false
   private var lines = 0
   let isVerbose: Bool
 
@@ -81,7 +79,6 @@ final class Stage: LogHandler, @unchecked Sendable {
 
   func log(_ entry: Logger.Entry) {
     note("\(entry.label): \(entry.message) " + entry.metadata.map { "\($0)=\($1)" }.sorted().joined(separator: " "))
-    if "\(entry.message)".hasPrefix("failed to begin a new ledger") { hasLedgerAcrossEpochs = true }
     // No disk here damages what was synced, and the other replicas would hide the loss.
     if entry.level == .critical, "\(entry.message)".hasPrefix("acknowledged entries are damaged") {
       fail("\(entry.label) has acknowledged entries that were not durable")

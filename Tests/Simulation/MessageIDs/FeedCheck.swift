@@ -101,7 +101,7 @@ final class FeedCheck {
   }
 
   /// Spark builds its end IDs from the ledgers, counting each from entry 0.
-  /// - Parameter isDense: whether the topic has no hidden entries or records, and each epoch has begun a ledger.
+  /// - Parameter isDense: whether the topic has no hidden entries or records.
   func mismatch(of stats: TopicInternalStats, with now: Listing, isDense: Bool) -> String? {
     let counts: [Int64] = stats.ledgers.dropLast().map(\.entries) + [stats.currentLedgerEntries]
     let limits: [MessageID] = zip(stats.ledgers, counts).map { MessageID(ledgerID: $0.ledgerId, entryID: $1) }
@@ -110,7 +110,10 @@ final class FeedCheck {
     let text: String = "internalStats has ledgers that end before \(limits.map(series.show))"
     if limits != limits.sorted() { return "\(text), which are out of order" }
     if !isTrimmed, let id = shown.subtracting(built).min() { return "\(text), without \(series.show(id))" }
-    guard isDense, let last = shown.max(), let id = built.first(where: { $0 < last && !shown.contains($0) }) else {
+    // A ledger without a size always fits into a batch, so only its last entry can be an end.
+    let free: Set<Int64> = Set(stats.ledgers.filter { $0.size == 0 }.map(\.ledgerId))
+    let ends: [MessageID] = built.filter { !free.contains($0.ledgerID) || limits.contains($0.advanced(by: 1)) }
+    guard isDense, let last = shown.max(), let id = ends.first(where: { $0 < last && !shown.contains($0) }) else {
       return nil
     }
     return "\(text), but no message has the ID \(series.show(id))"

@@ -95,7 +95,7 @@ struct Inspection {
     guard let stats = answer.withLockedValue({ $0 }) else {
       return report("ledgers", "the topic does not show shared IDs", check.feed, now)
     }
-    let isDense: Bool = witness.story.transactions == nil && !series.hasTakeover && !stage.hasLedgerAcrossEpochs
+    let isDense: Bool = witness.story.transactions == nil && !series.hasTakeover
     report("ledgers", check.mismatch(of: stats, with: now, isDense: isDense), check.feed, now)
   }
 
