@@ -84,7 +84,7 @@ private struct Line {
     #expect(line.serverEnd.count == 1)
     line.server.resumeReading()
     await eventually { line.serverEnd.count == 2 }
-    #expect(line.serverEnd.notes.completedReads == 2)
+    await eventually { line.serverEnd.notes.completedReads == 2 }
     // What was sent before the end is handed over although reading is paused, and so is the end.
     try await line.client.send(ByteBuffer(string: "345"))
     line.client.close()

@@ -22,6 +22,7 @@ extension LinkHandshake {
       (.transactions, "transactions"), (.finalWatermarks, "finalWatermarks"), (.routedLookups, "routedLookups"),
       (.epochStarts, "epochStarts"),
       (.resumedTransactions, "resumedTransactions"),
+      (.sharedMessageIDs, "sharedMessageIds"),
     ]
     return streams.filter { capabilities.contains($0.0) }.map(\.1)
       + LinkMessageKind.allCases.filter(capabilities.supports).map { "\($0)" }
