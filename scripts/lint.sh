@@ -26,6 +26,12 @@ if grep -rnw --include='*.swift' --exclude={Boxed,Deque}.swift '_read' Sources; 
   exit 1
 fi
 
+# EmbedAssets is a build plugin, which is not linked.
+if grep -rnE --include='*.swift' --exclude-dir=EmbedAssets '^[^/"]*\bimport +(\w+ +)?Foundation(Internationalization|Networking|XML)?\b' Sources; then
+  echo "lint: these imports add 50 MB to the binary, mostly ICU; import FoundationEssentials." >&2
+  exit 1
+fi
+
 scripts/awaited_tuples.py Sources Tests/Simulation
 
 if grep -rn --include='*.swift' --exclude=Output.swift 'Swift\.print' Sources/{ClientCommands,meridian}; then

@@ -39,6 +39,11 @@ def test_the_tarball_holds_what_the_deb_does(root, tmp_path):
     assert subprocess.run(["diff", "-r", tmp_path, root / "usr"]).returncode == 0
 
 
+def test_the_stripped_binary_is_small(root):
+    """Linking all of Foundation, with ICU's data, adds over 40 MB."""
+    assert (root / "usr/bin/meridian").stat().st_size < 80_000_000
+
+
 def test_the_manual_has_the_commands_of_every_level(root):
     page = gzip.decompress((root / "usr/share/man/man1/meridian.1.gz").read_bytes()).decode()
     assert ".SS meridian standalone\n" in page and ".SS meridian namespaces set-retention\n" in page

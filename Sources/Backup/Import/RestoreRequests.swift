@@ -1,6 +1,6 @@
 import Bytes
 import Catalog
-import Foundation
+import FoundationEssentials
 import PulsarWire
 import Schemas
 

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// Bytes that are stored in Base64.
 package struct SavedBytes: Codable, Hashable, Sendable {

@@ -1,5 +1,5 @@
 import COpenSSL
-import Foundation
+import FoundationEssentials
 import Inputs
 
 /// The keys of a key file, one per line. The last one encrypts new objects, and all of them decrypt.
