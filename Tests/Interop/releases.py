@@ -41,6 +41,7 @@ class Release:
 V0_1_0 = Release("0.1.0", "MERIDIAN_EARLIER")
 V0_2_0 = Release("0.2.0", "MERIDIAN_PREVIOUS")
 V0_3_0 = Release("0.3.0", "MERIDIAN_0_3_0")
+V0_4_0 = Release("0.4.0", "MERIDIAN_0_4_0")
 
 
 def each_release(*releases):

@@ -75,7 +75,7 @@ def version(binary):
 
 
 def test_the_api_reports_the_same_version(region):
-    (number,) = re.fullmatch(r"meridian (0\.4\.0) \(commit \S+\)\n", version(BINARY)).groups()
+    (number,) = re.fullmatch(r"meridian (0\.5\.0) \(commit \S+\)\n", version(BINARY)).groups()
     assert requests.get(f"{region.admin_url}/admin/v2/brokers/version", timeout=30).text == number
 
 

@@ -22,7 +22,7 @@ from load import Load, connect
 from meridian import BINARY, eventually
 from object_stores import EAGER, s3_server
 from processes import Cluster, run
-from releases import V0_2_0, V0_3_0, assert_runs, each_release
+from releases import V0_2_0, V0_3_0, V0_4_0, assert_runs, each_release
 from test_topic_lifecycle import FOREVER, Site, joined
 from verification import verify
 
@@ -216,7 +216,7 @@ def sites(tmp_path, release):
         eu.stop()
 
 
-@each_release(V0_2_0, V0_3_0)
+@each_release(V0_2_0, V0_3_0, V0_4_0)
 def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites, release):
     us, eu = sites
     replicated = (deduplication, schemas, compacted_view, replicated_subscription)

@@ -6,7 +6,7 @@ import transaction_frames as frames
 from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
 from guarded import bearer
 from meridian import BINARY, eventually
-from releases import V0_3_0, assert_runs
+from releases import V0_3_0, V0_4_0, assert_runs, each_release
 from verification import verify
 
 
@@ -43,9 +43,9 @@ class History:
             self.committed.append(client.begin(self.topic, self.visible[-1], timeout_ms=3_600_000))
 
 
-@V0_3_0.required
-def test_votes_and_transactions_survive_failovers_between_releases(tmp_path):
-    old, new = V0_3_0.binary, BINARY
+@each_release(V0_3_0, V0_4_0)
+def test_votes_and_transactions_survive_failovers_between_releases(tmp_path, release):
+    old, new = release.binary, BINARY
     voters = Voters(tmp_path, transactionCoordinatorEnabled=True)
     us, eu, witness = voters.all
     for site in voters.all:
