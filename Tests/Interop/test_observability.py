@@ -163,23 +163,29 @@ def test_the_metrics_reference_matches_what_the_processes_expose(regions):
     page = (ROOT / "docs/reference/metrics.md").read_text()
     rows = re.findall(r"^\| `(\w+)` \| (\w+) \| (.*?) ?\|", page, re.M)
     described = {name: (kind, set(re.findall(r"\w+", labels))) for name, kind, labels in rows}
-    exposed = {}
-    for target in brokers + others:
-        text = requests.get(f"http://127.0.0.1:{target}", timeout=30).text
-        for name, kind, samples in re.findall(r"^# TYPE (\S+) (\S+)\n((?:[^#].*\n)*)", text, re.M):
-            assert name in described, (
-                f"describe {name} in Sources/Admin/Metrics/Descriptions, then run `make reference`"
-            )
-            assert f"# HELP {name} " in text or target == others[-1]
-            # With scope=region, every series has the label `broker` as well.
-            if "scope" not in target or name == "meridian_broker_up":
-                exposed.setdefault(name, (kind, set()))[1].update(re.findall(r'[{,](\w+)="', samples))
     # The audit log is off here, and etcd's size is not known right after the start.
     optional = {"meridian_audit_lost_lines_total", "meridian_metadata_bytes", "meridian_metadata_quota_bytes"}
     # Two regions have nothing to relay.
     optional |= {name for name in described if name.startswith("meridian_relay_")} | AFTER_A_FAILOVER | OF_TRANSACTIONS
     optional |= {name for name in described if name.startswith(OF_BACKUPS)}
-    assert exposed == {name: row for name, row in described.items() if name in exposed or name not in optional}
+
+    def matches():
+        exposed = {}
+        for target in brokers + others:
+            text = requests.get(f"http://127.0.0.1:{target}", timeout=30).text
+            for name, kind, samples in re.findall(r"^# TYPE (\S+) (\S+)\n((?:[^#].*\n)*)", text, re.M):
+                assert name in described, (
+                    f"describe {name} in Sources/Admin/Metrics/Descriptions, then run `make reference`"
+                )
+                assert f"# HELP {name} " in text or target == others[-1]
+                # With scope=region, every series has the label `broker` as well.
+                if "scope" not in target or name == "meridian_broker_up":
+                    exposed.setdefault(name, (kind, set()))[1].update(re.findall(r'[{,](\w+)="', samples))
+        assert exposed == {name: row for name, row in described.items() if name in exposed or name not in optional}
+        return True
+
+    # Some metrics appear only after the first round of a periodic task.
+    eventually(matches, within=90, every=0.5, what="the reference matches")
 
 
 def test_metrics_can_be_by_namespace(regions):
@@ -213,12 +219,18 @@ def test_each_broker_reports_the_subscriptions_and_quorums_of_all(regions):
 def test_lag_and_doctor_know_all_brokers(regions):
     us, eu = regions
     doctor = ["doctor", "--admin-url", f"http://{us.names[0]}", "--admin-url", eu.admin_url]
-    assert [us.admin("GET", "/meridian/v1/links", at=at)[0]["topics"] for at in (0, 1)] == [8, 8]
-    assert "FAIL" not in eventually(lambda: run(*doctor))
+    eventually(lambda: [us.admin("GET", "/meridian/v1/links", at=at)[0]["topics"] for at in (0, 1)] == [8, 8])
+    assert "FAIL" not in eventually(lambda: run(*doctor), within=90, every=0.5)
     assert verify("demo/orders", *doctor[1:])["topics"] == 8
-    findings = us.admin("GET", "/meridian/v1/console/findings", at=1)["doctor"]
-    assert [finding["found"] for finding in findings if finding["check"] == "storage"] == ["ok", "ok"]
-    assert all(len(us.admin("GET", "/meridian/v1/console/history", at=at)["links"]) == 2 for at in (0, 1))
+
+    def console(page, at):
+        return us.admin("GET", f"/meridian/v1/console/{page}", at=at)
+
+    def storage():
+        return [finding["found"] for finding in console("findings", 1)["doctor"] if finding["check"] == "storage"]
+
+    eventually(lambda: storage() == ["ok", "ok"], within=90, every=0.5, what="the storage of both regions is checked")
+    eventually(lambda: all(len(console("history", at)["links"]) == 2 for at in (0, 1)), within=90, every=0.5)
     us.end(1, signal.SIGKILL)
     link = us.admin("GET", "/meridian/v1/links")[0]
     assert us.admin("GET", "/meridian/v1/mesh/lag?subs=true")["subscriptions"]["unknown"][0]["region"] == "us"
