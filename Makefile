@@ -1,4 +1,4 @@
-# Meridian. `make demo` shows two regions replicating; `make test` runs every test. `make help` lists the rest.
+# Meridian. `make demo` shows two regions replicating; `make test` runs the main tests. `make help` lists the rest.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 MERIDIAN := .build/release/meridian
@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build quick-build demo test test-all test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -23,11 +23,17 @@ setup: ## Install missing system packages (Debian, Ubuntu)
 build: setup ## Build the release binary
 	@scripts/build.sh
 
-demo: build ## Start two regions with a producer and a consumer in each, and show the live lag
-	$(MERIDIAN) mesh up $(TOPOLOGY) --demo
+quick-build: setup ## Provide .build/bin/meridian: the release binary if it is current, otherwise a debug build
+	@scripts/build.sh --quick
 
-test: setup ## Set up and run every test
+demo: quick-build ## Start two regions with a producer and a consumer in each, and show the live lag
+	.build/bin/meridian mesh up $(TOPOLOGY) --demo
+
+test: setup ## Run the Swift tests, a few seeds of each simulation and the main real-client tests, on the debug build
 	@scripts/test.sh
+
+test-all: setup ## Also run all process tests, many seeds, and the tests of the release build, the chart and Compose (over an hour)
+	@MERIDIAN_TEST_ALL=1 scripts/test.sh
 
 test-unit: setup ## Run only the Swift tests
 	swift test

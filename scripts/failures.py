@@ -13,6 +13,8 @@ ISSUE = re.compile(r"^✘ .* recorded an issue|^✘ .* failed after|error: .*\.\
 RUN = re.compile(r"Test run with \d+ tests?")
 STARTED = re.compile(r"^◇ (Test (?!run started).*) started\.$")
 ENDED = re.compile(r"^[✔✘➜] (Test .*?) (?:passed after|failed after|skipped)")
+PYTEST_STARTED = re.compile(r"^(\S+\.py::\w+(?:\[.*\])?)$(?<!%\])")
+PYTEST_ENDED = re.compile(r"^\[gw\d+\] \[ *\d+%\] [A-Z]+ (.*)")
 CRASH = re.compile(r"unexpected signal|Fatal error|💣|^\*\*\* .*(crash|signal)", re.IGNORECASE)
 COMPILER = re.compile(r"^(?:/|Sources|Tests).*:\d+:\d+: error: |^error: ")
 PYTEST = re.compile(r"^(?:FAILED|ERROR) |^=+ .*\b(?:failed|errors?)\b.* =+$|^E  ")
@@ -35,7 +37,10 @@ def failures(log):
         explained = explained + 1 if re.match(r"E( |$)", line) else 0
         if explained > MOST_LINES_OF_AN_ERROR:
             continue
-        started, ended = STARTED.match(line), ENDED.match(line)
+        started, ended = (
+            STARTED.match(line) or PYTEST_STARTED.match(line),
+            ENDED.match(line) or PYTEST_ENDED.match(line),
+        )
         if started:
             running[started.group(1)] = True
         if ended:

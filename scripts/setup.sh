@@ -13,7 +13,7 @@ if ! command -v dpkg-query >/dev/null; then
 fi
 
 missing=()
-for package in libssl-dev libzstd-dev liblz4-dev zlib1g-dev librocksdb-dev libsnappy-dev libbz2-dev libyaml-dev libnghttp2-dev etcd-server curl protobuf-compiler python3-protobuf "$@"; do
+for package in libssl-dev libzstd-dev liblz4-dev zlib1g-dev librocksdb-dev libsnappy-dev libbz2-dev libyaml-dev libnghttp2-dev etcd-server curl openssl protobuf-compiler python3-protobuf "$@"; do
   dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' || missing+=("$package")
 done
 [ ${#missing[@]} -eq 0 ] && exit 0

@@ -43,7 +43,7 @@ def test_the_readme_replicates_its_own_messages_and_retains_them(mesh):
 
 
 def test_the_quick_start_delivers_a_message_that_was_published_during_an_outage(mesh, capfd):
-    steps = [block for block in blocks("docs/getting-started/quick-start.md", "sh") if "make build" not in block]
+    steps = [block for block in blocks("docs/getting-started/quick-start.md", "sh") if "make quick-build" not in block]
     # During the outage, the exit code of `lag` depends on how long the link has been silent.
     mesh.shell("".join(steps).replace("meridian lag\n", "meridian lag || true\n"))
     received = re.findall(r"^order (\d)$", capfd.readouterr().out, re.M)

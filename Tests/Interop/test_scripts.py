@@ -76,3 +76,8 @@ def test_a_long_explanation_does_not_hide_the_failed_test(tmp_path):
     snapshot = "".join(f"E     - row {number}\n" for number in range(300))
     said = said_of(tmp_path, f"E   AssertionError\n{snapshot}\nFAILED test_page.py::test_x\n")
     assert (said[0], said[-1]) == ("E   AssertionError", "FAILED test_page.py::test_x")
+
+
+def test_an_interrupted_pytest_names_the_tests_that_were_running(tmp_path):
+    log = "a.py::test_x[1] \nb.py::test_y \n[gw0] [ 50%] PASSED a.py::test_x[1] \nc.py::test_z[2] PASSED [100%]\n"
+    assert said_of(tmp_path, log) == ["not ended: b.py::test_y"]

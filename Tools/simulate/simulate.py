@@ -132,7 +132,7 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     counts: Counter[str] = Counter()
     runs = []
     size: int = SEEDS_PER_PROCESS // 3 if all(map(is_long, seeds)) else SEEDS_PER_PROCESS
-    for run in run_all(binary, seeds, {}, size):
+    for run in run_all(binary, seeds, {}, size if len(seeds) > 2 * size else 1):
         runs.append(run)
         counts.update(run.counts)
         if run.failure:
@@ -155,6 +155,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--first", type=int, default=os.environ.get("MERIDIAN_SEED", "0"), help="the first seed")
     parser.add_argument("--seeds", type=int, default=os.environ.get("MERIDIAN_SEEDS", "500"), help="how many")
+    parser.add_argument("--sample", action="store_true", help="run only a few seeds of each kind")
     parser.add_argument("--kept", action="store_true", help="also run the seeds of kept-seeds.txt")
     parser.add_argument("--replay", type=int, metavar="SEED", help="print the log of one seed")
     parser.add_argument("--binary", type=Path, default=ROOT / ".build/debug/Simulator")
@@ -163,6 +164,8 @@ def main() -> int:
         command = ["stdbuf", "-oL", options.binary, "--log", str(options.replay)]
         return subprocess.run(command, env={**os.environ, **REPEATABLE}).returncode
     seeds: list[int] = with_stories(range(options.first, options.first + options.seeds))
+    if options.sample:
+        seeds = [kind[0] for kind in (STORIES, ELECTIONS, TRANSACTIONS, PROMISES, BACKUPS, SHARED_IDS)] + [*range(12)]
     return 0 if simulate(options.binary, seeds + (kept_seeds() if options.kept else [])) else 1
 
 
