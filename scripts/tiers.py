@@ -28,7 +28,7 @@ RELEASE_BUILD = Part("release build", ["scripts/build.sh"], 13.5)
 SWIFT_TESTS = Part(
     "Swift tests",
     SWIFT_TEST,
-    5,
+    6,
     SWIFT_RESULT,
     [DEBUG_BUILD],
     {name: os.environ.get(name, few) for name, few in (("MERIDIAN_SEEDS", "20"), ("MERIDIAN_ELECTION_SEEDS", "4"))},
