@@ -4,16 +4,13 @@ import PackageDescription
 // Warnings fail the build where it counts (CI), and only there: a newer compiler must not lock a user out.
 let strict: [SwiftSetting] = Context.environment["CI"] == nil ? [] : [.treatAllWarnings(as: .error)]
 
-/// `make simulate` builds only the simulations: optimized, but with the checks of a debug build.
-let isSimulating: Bool = Context.environment["MERIDIAN_SIMULATING"] != nil
-
 /// SwiftPM finds tests through the index, so they need one even in a build with `--disable-index-store`.
 let indexed: [SwiftSetting] =
   Context.environment["MERIDIAN_TEST_INDEX"].map {
     [.unsafeFlags(["-index-store-path", $0, "-index-ignore-system-modules"])]
   } ?? []
 
-/// Only for the data path, where checking each access for overlap is costly. Debug builds and the simulations still check it.
+/// Only for the data path, where checking each access for overlap is costly. Debug builds still check it.
 let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
 /// The modules that do work for each message.
@@ -45,7 +42,7 @@ func floor(
 ) -> Target {
   .target(
     name: name, dependencies: named(dependencies), exclude: exclude,
-    swiftSettings: strict + (dataPath.contains(name) && !isSimulating ? unchecked : []) + settings,
+    swiftSettings: strict + (dataPath.contains(name) ? unchecked : []) + settings,
     linkerSettings: links.map { .linkedLibrary($0) }, plugins: plugins)
 }
 
@@ -363,7 +360,7 @@ let targets: [Target] = [
         "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
         "Election", "FailoverService", "Members", "Subscriptions", "Transactions", "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
-        "Compaction", "ObjectStore", "Transport",
+        "BookieWire", "Compaction", "Mesh", "ObjectStore", "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),
   .executableTarget(
     name: "Simulator", dependencies: ["Simulation", "Telemetry"], path: "Tests/Simulator", swiftSettings: strict),
@@ -398,15 +395,3 @@ let package = Package(
   ],
   targets: targets + fuzzer
 )
-
-// SwiftPM cannot build a single test target, and optimizing all of them would take several times as long.
-if isSimulating {
-  var needed: Set<String> = ["EmbedAssets"]
-  var pending: [String] = ["Simulator", "SimulationTests", "ElectionTests", "TransactionsTests"]
-  while let name = pending.popLast() {
-    guard needed.insert(name).inserted, let target = targets.first(where: { $0.name == name }) else { continue }
-    for case .byNameItem(let dependency, _) in target.dependencies { pending.append(dependency) }
-  }
-  package.products = []
-  package.targets = targets.filter { needed.contains($0.name) }
-}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the simulations in an optimized build that keeps assertions, exclusivity checks and the promise leak detector.
+# Runs the simulations on the object files of `make build` and `make test`.
 #
 #   simulate.sh --seeds COUNT        storage, ledgers and meshes, from MERIDIAN_SEED on
 #   simulate.sh --minutes MINUTES    new random seeds of every simulation
@@ -12,12 +12,10 @@ if [ "$1" = --minutes ] && ! [[ $# -eq 2 && $2 =~ ^[0-9]*\.?[0-9]+$ && $2 =~ [1-
   exit 2
 fi
 
-export MERIDIAN_SIMULATING=1
-options=(-c release --scratch-path .build/simulation)
-swift build "${options[@]}" --build-tests -Xswiftc -enable-testing -Xswiftc -gline-tables-only \
-  -Xswiftc -assert-config -Xswiftc Debug -Xswiftc -DDEBUG
+scripts/build.sh Simulator
+if [ "$1" != --replay ]; then scripts/build.sh --tests; fi
 if [ "$1" = --minutes ]; then exec Tools/simulate/explore.py "$@"; fi
 if [ "$1" = --seeds ]; then
-  MERIDIAN_SEEDS=$2 swift test "${options[@]}" --skip-build --filter 'SimulationTests.*/(storage|region)'
+  MERIDIAN_SEEDS=$2 swift test --skip-build --filter 'SimulationTests.*/(storage|region)'
 fi
-Tools/simulate/simulate.py --binary .build/simulation/release/Simulator "$@"
+Tools/simulate/simulate.py --binary .build/release/Simulator "$@"

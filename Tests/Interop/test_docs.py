@@ -45,7 +45,7 @@ def test_links_anchors_and_images_resolve():
 
 
 def test_pages_named_in_the_code_exist():
-    folders = ("Sources", "docker", "scripts", "Tools", "Benchmarks", "topologies")
+    folders = ("Sources", "docker", "scripts", "Tools", "Benchmarks", "topologies", "Tests/Simulation")
     files = [ROOT / "Makefile", *(file for folder in folders for file in sorted((ROOT / folder).rglob("*")))]
     named = [
         (file, target)

@@ -1,4 +1,6 @@
-/// All that is random in one simulation: the same numbers for the same seed.
+import EventLoops
+
+/// A stream of random numbers: the same numbers for the same seed.
 final class Dice: RandomNumberGenerator {
   private var state: UInt64
 
@@ -20,6 +22,9 @@ final class Dice: RandomNumberGenerator {
     let (low, high) = (range.lowerBound, range.upperBound)
     return low + Int(next() % UInt64(high - low + 1))
   }
+
+  func milliseconds(_ range: ClosedRange<Int>) -> TimeAmount { .milliseconds(Int64(number(range))) }
+  func microseconds(_ range: ClosedRange<Int>) -> TimeAmount { .microseconds(Int64(number(range))) }
 
   /// True so many times of a thousand.
   func permille(_ share: Int) -> Bool { next() % 1000 < UInt64(max(0, share)) }

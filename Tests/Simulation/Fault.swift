@@ -93,13 +93,13 @@ enum Fault: String, CaseIterable {
       }
 
     case .clockJump:
-      region.hadWrongClock = true
       let jump: Int64 = Int64(dice.pick([-1, 1]) * dice.pick([300, 10_000, 3_600_000]))
       machine.process.clockErrorMs += jump
+      region.clockErrorMs += abs(jump)
       if jump <= -10_000 { region.hasClockGoneBack = true }
     case .clockDrift:
-      region.hadWrongClock = true
       let step = Int64(dice.number(-30...30))
+      region.clockErrorMs += 1 + abs(step) * time.nanoseconds / 100_000_000
       for tick in 0..<time.nanoseconds / 100_000_000 {
         stage.after(.milliseconds(100 * tick)) { machine.process.clockErrorMs += step }
       }

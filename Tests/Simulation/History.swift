@@ -81,6 +81,8 @@ final class History {
   var onReceipt: (Record) -> Void = { _ in }
   /// Is called when an order reaches a bookie.
   var onOrder: (_ number: Int, _ bookie: String, RegionLife) -> Void = { _, _, _ in }
+  /// Is called with all bytes that reach a bookie.
+  var onBytes: (ByteBuffer, _ bookie: String, RegionLife) -> Void = { _, _, _ in }
   var onPosting: (_ number: Int, _ bookie: String, RegionLife) -> Void = { _, _, _ in }
   var onMetadataChange: (_ key: String, RegionLife) -> Void = { _, _ in }
   private(set) var records: [Record] = []
@@ -139,7 +141,8 @@ final class History {
 
   /// Bytes have reached a bookie.
   func arrived(_ bytes: ByteBuffer, at bookie: String, in region: RegionLife) {
-    for number in Self.numbers(in: bytes) where watchesBookies {
+    onBytes(bytes, bookie, region)
+    for number in watchesBookies ? Self.numbers(in: bytes) : [] {
       guard number != Self.forged else { return stage.fail("R10: a forged entry has entered \(region.name)") }
       guard number < Self.firstPosting else {
         onPosting(number - Self.firstPosting, bookie, region)

@@ -50,6 +50,7 @@ struct MeshShape {
   var plot: RelayPlot?
   private(set) var operation: OperationPlot?
   private(set) var story: Story?
+  private(set) var mix: Mix?
   var backup: BackupPlot? { didSet { hasAdmin = hasAdmin || backup != nil } }
   /// Whether brokers run their admin servers and exchange mesh reports. Few seeds do, because it costs CPU time.
   private(set) var hasAdmin: Bool = false
@@ -66,7 +67,9 @@ struct MeshShape {
   var voters: [String] { regions + (story?.election?.hasWitness == true ? [Self.witness] : []) }
 
   /// Whether applications connect through a proxy in each region, one of them as the Go client does.
-  var hasProxies: Bool { story != nil && story?.election == nil && brokers > 1 && roundTrip == .milliseconds(10) }
+  var hasProxies: Bool {
+    mix?.has(.proxies) ?? (story != nil && story?.election == nil && brokers > 1 && roundTrip == .milliseconds(10))
+  }
 
   /// The topics that faults aim at.
   var targets: [Kind] { scenario == .failover || story != nil ? [.moving] : topics }
@@ -136,6 +139,18 @@ struct MeshShape {
     if let election = story.election { brokers = election.brokers }
   }
 
+  init(_ mix: Mix) {
+    self.init()
+    (self.mix, story, scenario, hasAdmin, topics) = (mix, mix.settings, .mix, true, [])
+    regions = Array(Self.names.prefix(mix.has(.thirdRegion) ? 3 : 2))
+    (brokers, bookies) = (mix.has(.twoBrokers) ? 2 : 1, mix.has(.threeBookies) ? 3 : 2)
+    (roundTrip, isCrowded) = (.milliseconds(mix.has(.farApart) ? 75 : 10), mix.has(.smallBuffers))
+    entriesPerLedger = mix.has(.shortLedgers) ? 4 : 50_000
+    // One read would pass a whole topic through the limit.
+    if mix.has(.bandwidthLimit) { links.maxReadEntries = 2 }
+    backup = mix.has(.backups) ? BackupPlot(every: .seconds(5)) : nil
+  }
+
   /// One empty region that no mesh with backups has.
   static func rescue(_ dice: Dice) -> MeshShape {
     var shape = MeshShape()
@@ -180,7 +195,9 @@ struct MeshShape {
 
   /// The regions that `region` is set up with, including itself.
   func initialRegions(of region: String) -> [String] {
-    if story?.steps.contains(.addRegion) == true { return region == regions.last ? [region] : regions.dropLast() }
+    if story?.steps.contains(.addRegion) == true || mix?.has(.lateRegion) == true {
+      return region == regions.last ? [region] : regions.dropLast()
+    }
     return operation?.startsApart == true ? [region] : regions
   }
 

@@ -7,7 +7,12 @@ final class Stage: LogHandler, @unchecked Sendable {
   private static let zeroMs: Int64 = 1_699_999_999_000
 
   let world: World
+  /// For the plot: features, operations and faults. The other two streams keep it from changing with each added request.
   let dice: Dice
+  /// For what applications send and acknowledge.
+  let workload: Dice
+  /// For packets, disks and stores.
+  let network: Dice
   let tally = Tally()
   /// For what belongs to no process: faults, disks, the network, the metadata servers.
   let loop: any EventLoop
@@ -17,11 +22,14 @@ final class Stage: LogHandler, @unchecked Sendable {
   /// Is called whenever ``run(atMost:until:)`` has advanced the time.
   var afterStep: () -> Void = {}
   private var lines = 0
+  private var excused: Set<String> = []
   let isVerbose: Bool
 
-  init(seed: UInt64, isVerbose: Bool) {
+  /// - Parameter splitsStreams: false makes all three streams the same one.
+  init(seed: UInt64, isVerbose: Bool, splitsStreams: Bool = false) {
     world = World(seed: seed, wallClockMs: Self.zeroMs + 1000)
     dice = Dice(seed)
+    (workload, network) = splitsStreams ? (dice.fork(), dice.fork().fork()) : (dice, dice)
     loop = world.makeLoop()
     self.isVerbose = isVerbose
     // Crashed processes stop in the middle of tasks, which cannot be freed: so their world stays, too.
@@ -41,8 +49,8 @@ final class Stage: LogHandler, @unchecked Sendable {
     (loop ?? self.loop).scheduleTask(in: delay) { body.value() }
   }
 
-  func milliseconds(_ range: ClosedRange<Int>) -> TimeAmount { .milliseconds(Int64(dice.number(range))) }
-  func microseconds(_ range: ClosedRange<Int>) -> TimeAmount { .microseconds(Int64(dice.number(range))) }
+  func milliseconds(_ range: ClosedRange<Int>) -> TimeAmount { dice.milliseconds(range) }
+  func microseconds(_ range: ClosedRange<Int>) -> TimeAmount { dice.microseconds(range) }
 
   /// Lets time pass until nothing is `missing`; throws what still is after `limit`, or the rule that was broken meanwhile.
   func run(atMost limit: TimeAmount, until missing: () -> String?) throws(Violation) {
@@ -58,6 +66,17 @@ final class Stage: LogHandler, @unchecked Sendable {
   func wait(_ limit: TimeAmount, until isDone: () -> Bool = { false }) throws(Violation) {
     let end: NIODeadline = now + limit
     try run(atMost: limit) { now >= end || isDone() ? nil : "waiting" }
+  }
+
+  /// Records that a documented rule exempts one message or transaction from a check, and returns whether one does.
+  @discardableResult
+  func excuse(_ subject: @autoclosure () -> String, by excuse: Excuse?, if applies: Bool = true) -> Bool {
+    guard let excuse, applies else { return false }
+    let line: String = "EXCUSE \(excuse) for \(subject()): \(excuse.rule)"
+    guard excused.insert(line).inserted else { return true }
+    tally.note("excuse \(excuse)")
+    note(line)
+    return true
   }
 
   func fail(_ text: String) {

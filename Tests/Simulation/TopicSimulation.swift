@@ -13,7 +13,11 @@ public final class TopicSimulation {
 
   /// The mesh of a seed. With `isVerbose` it prints its log.
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
-    let stage = Stage(seed: seed, isVerbose: isVerbose)
+    let stage = Stage(seed: seed, isVerbose: isVerbose, splitsStreams: Mix.seeds.contains(seed))
+    guard !Mix.seeds.contains(seed) else {
+      self.init(MeshShape(Mix(Dice(~seed))), stage)
+      return
+    }
     let backup: BackupPlot? = BackupPlot(seed: seed, stage.dice)
     let plot: UInt64 = backup?.storySeed ?? seed
     let story: Story? =
@@ -30,6 +34,11 @@ public final class TopicSimulation {
     self.init(shape, stage)
   }
 
+  /// Runs a ``Mix`` from its text. The seed decides only the workload's details and the timing.
+  public convenience init(mix text: String, seed: UInt64, isVerbose: Bool = false) throws {
+    self.init(MeshShape(try Mix(text)), Stage(seed: seed, isVerbose: isVerbose, splitsStreams: true))
+  }
+
   init(_ shape: MeshShape, _ stage: Stage) {
     self.shape = shape
     self.stage = stage
@@ -38,10 +47,17 @@ public final class TopicSimulation {
     history = History(stage, shape)
   }
 
+  /// The pairs of features that can meet in a ``Mix``.
+  public static var possiblePairs: [String] { Mix.possiblePairs }
+
+  /// The text of its ``Mix``, if it has one.
+  public var mix: String? { shape.mix?.description }
+
   /// Sums up the log.
   public var digest: UInt64 { stage.digest }
   /// What happened how often; a fault or a milestone that never came counts 0.
   public var counts: [String: Int] {
+    if shape.mix != nil { return stage.tally.counts }
     let required: [String] =
       shape.backup != nil && shape.story?.series == nil
       ? BackupPlot.milestones
@@ -71,7 +87,7 @@ public final class TopicSimulation {
 
   private func play() throws {
     try start()
-    archivist = shape.backup.map { Archivist(self, $0) }
+    if shape.mix == nil { archivist = shape.backup.map { Archivist(self, $0) } }
     let scenario = shape.scenario?.make(in: self)
     stage.afterStep = { [self] in
       scenario?.check()

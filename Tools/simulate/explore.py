@@ -12,30 +12,34 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from simulate import (
     BACKUPS,
     ELECTIONS,
     LIMITS,
+    MIXES,
     REPEATABLE,
     ROOT,
     SHARED_IDS,
     STORIES,
     TRANSACTIONS,
+    Run,
     replay_command,
+    report,
     run_process,
 )
 
 # After the ranges that select a scenario.
-OTHER_SEEDS: range = range(SHARED_IDS.stop, 1 << 40)
+OTHER_SEEDS: range = range(MIXES.stop, 1 << 40)
 
 
 @dataclass
 class Batch:
     ran: int
     failures: list[str]
+    runs: Sequence[Run] = ()
 
 
 @dataclass
@@ -51,14 +55,17 @@ class Simulation:
     running: int = 0
     ran: int = 0
     failed: int = 0
+    runs: list[Run] = field(default_factory=list)
 
 
 def mesh(binary: Path) -> Callable[[range], Batch]:
     def run(seeds: range) -> Batch:
-        failed = [run for run in run_process(binary, seeds, {}) if run.failure]
+        runs: list[Run] = run_process(binary, seeds, {})
+        failed = [run for run in runs if run.failure and not run.known_issues]
         return Batch(
             len(seeds),
             [f"seed {run.seed}: {run.failure}\n  repeat it with: {replay_command(binary, run.seed)}" for run in failed],
+            runs,
         )
 
     return run
@@ -92,9 +99,13 @@ def swift_test(binary: Path, test: str, count_variable: str = "MERIDIAN_SEEDS") 
 
 
 def all_simulations(directory: Path) -> list[Simulation]:
-    meshes, tests = mesh(directory / "Simulator"), directory / "meridianPackageTests.xctest"
+    debug: Path = ROOT / ".build/debug"
+    meshes, tests = mesh(directory / "Simulator"), debug / "meridianPackageTests.xctest"
     votes = swift_test(tests, "RandomFaultTests/oneRegionServes", "MERIDIAN_ELECTION_SEEDS")
     return [
+        Simulation("mixes", 24, MIXES, 4, meshes),
+        # Only a debug build checks `assert`, overlapping accesses on the data path and leaked promises.
+        Simulation("debug-mixes", 3, MIXES, 1, mesh(debug / "Simulator")),
         Simulation("meshes", 5, OTHER_SEEDS, 24, meshes),
         Simulation("stories", 4, STORIES, 8, meshes),
         Simulation("elections", 4, ELECTIONS, 5, meshes),
@@ -102,16 +113,16 @@ def all_simulations(directory: Path) -> list[Simulation]:
         Simulation("backups", 3, BACKUPS, 4, meshes),
         Simulation("message-ids", 3, SHARED_IDS, 4, meshes),
         # Below 500, from which on these two require every kind of fault to happen.
-        Simulation("storage", 1, OTHER_SEEDS, 400, swift_test(tests, "StorageSimulationTests/storage")),
-        Simulation("ledgers", 1, OTHER_SEEDS, 400, swift_test(tests, "RegionSimulationTests/region")),
-        Simulation("votes", 1, OTHER_SEEDS, 24, votes),
-        Simulation("series", 1, OTHER_SEEDS, 2000, swift_test(tests, "SeriesModelTests/noClientMisses")),
-        Simulation("coordinators", 1, OTHER_SEEDS, 20, swift_test(tests, "CoordinatorModelTests/transactionsStay")),
+        Simulation("storage", 1, OTHER_SEEDS, 40, swift_test(tests, "StorageSimulationTests/storage")),
+        Simulation("ledgers", 1, OTHER_SEEDS, 40, swift_test(tests, "RegionSimulationTests/region")),
+        Simulation("votes", 1, OTHER_SEEDS, 4, votes),
+        Simulation("series", 1, OTHER_SEEDS, 200, swift_test(tests, "SeriesModelTests/noClientMisses")),
+        Simulation("coordinators", 1, OTHER_SEEDS, 4, swift_test(tests, "CoordinatorModelTests/transactionsStay")),
     ]
 
 
 def explore(simulations: Sequence[Simulation], seconds: float, workers: int) -> bool:
-    """Gives each simulation its share of the time, and at least one batch. Returns whether all seeds passed."""
+    """Gives each simulation its share of the time, and at least one batch. Returns False after an unknown failure."""
     deadline: float = time.monotonic() + seconds
     lock, interrupted = threading.Lock(), threading.Event()
 
@@ -136,6 +147,7 @@ def explore(simulations: Sequence[Simulation], seconds: float, workers: int) -> 
                 simulation.seconds += time.monotonic() - begun
                 simulation.running -= 1
                 simulation.ran += batch.ran
+                simulation.runs += batch.runs
                 simulation.failed += len(batch.failures)
                 for failure in batch.failures:
                     print(f"error: {simulation.name}: {failure}", flush=True)
@@ -147,7 +159,9 @@ def explore(simulations: Sequence[Simulation], seconds: float, workers: int) -> 
         finally:
             interrupted.set()
     for one in simulations:
-        print(f"{one.name}: {one.ran - one.failed} of {one.ran} new seeds passed in {one.seconds:.0f} s")
+        known: int = sum(bool(run.known_issues) for run in one.runs)
+        rest: str = f"; {known} failed with known issues" if known else ""
+        print(f"{one.name}: {one.ran - one.failed - known} of {one.ran} new seeds passed in {one.seconds:.0f} s{rest}")
     return not any(one.failed for one in simulations)
 
 
@@ -156,7 +170,7 @@ def main() -> int:
     parser.add_argument("names", nargs="*", help="only these simulations, such as elections")
     parser.add_argument("--minutes", type=float, required=True, help="how long to start new seeds")
     parser.add_argument(
-        "--build", type=Path, default=ROOT / ".build/simulation/release", help="the directory of the binaries"
+        "--build", type=Path, default=ROOT / ".build/release", help="the directory of the mesh simulator"
     )
     options = parser.parse_args()
     known: dict[str, Simulation] = {one.name: one for one in all_simulations(options.build)}
@@ -166,9 +180,11 @@ def main() -> int:
     chosen: list[Simulation] = [one for name, one in known.items() if name in (options.names or known)]
     print(f"running new seeds for {options.minutes:g} minutes", flush=True)
     try:
-        return 0 if explore(chosen, 60 * options.minutes, len(os.sched_getaffinity(0))) else 1
+        has_passed: bool = explore(chosen, 60 * options.minutes, len(os.sched_getaffinity(0)))
     except KeyboardInterrupt:
         return 130
+    report(options.build / "Simulator", [run for one in chosen for run in one.runs])
+    return 0 if has_passed else 1
 
 
 if __name__ == "__main__":

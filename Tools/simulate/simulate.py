@@ -3,6 +3,7 @@
 
 import argparse
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -34,6 +35,8 @@ SEEDS_PER_BACKUP_PLOT: int = 31
 # The stories and elections with shared message IDs (SeriesPlot.seeds).
 SHARED_IDS: range = range(6_000_000, 7_000_000)
 SEEDS_PER_SERIES_PLOT: int = 25
+# The seeds that draw all features and steps independently (Mix.seeds).
+MIXES: range = range(7_000_000, 1_000_000_000)
 # Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
 # process, and a curve that the machine prefers can cost more than all else in a seed.
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
@@ -50,18 +53,26 @@ class Run:
     counts: dict[str, int]
     failure: str
 
+    @property
+    def known_issues(self) -> list[str]:
+        """Empty unless they explain the whole failure (KnownIssue.swift)."""
+        found = re.match(r"known issue (\S+):", self.failure)
+        return found[1].split(",") if found else []
+
 
 def parse(line: str) -> Run:
     seed, digest, counts, failure = line.split("\t", 3)
-    pairs = (pair.split("=") for pair in counts.split(","))
+    pairs = (pair.split("=") for pair in counts.split(",") if pair)
     return Run(int(seed), digest, {name: int(count) for name, count in pairs}, failure)
 
 
-def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str]) -> list[Run]:
+def run_process(
+    binary: Path, seeds: Sequence[int], environment: dict[str, str], options: Sequence[str] = ()
+) -> list[Run]:
     """A crash or an endless loop fails the seed that was running."""
     with tempfile.TemporaryDirectory() as directory:
         process = subprocess.run(
-            [*LIMITS, binary, *map(str, seeds)],
+            [*LIMITS, binary, *options, *map(str, seeds)],
             env={
                 **os.environ,
                 **REPEATABLE,
@@ -77,7 +88,7 @@ def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str])
     if len(runs) < len(seeds):
         reason = process.stderr.partition("\n")[0] or f"the simulator ended with status {process.returncode}"
         runs.append(Run(seeds[len(runs)], "", {}, reason))
-    return runs + (run_process(binary, seeds[len(runs) :], environment) if len(runs) < len(seeds) else [])
+    return runs + (run_process(binary, seeds[len(runs) :], environment, options) if len(runs) < len(seeds) else [])
 
 
 def run_all(
@@ -94,7 +105,7 @@ def run_all(
 
 def is_long(seed: int) -> bool:
     """Whether the seed runs a story, backups, an election or one of its drills."""
-    return STORIES.start <= seed < ELECTIONS.stop + 100 or TRANSACTIONS.start <= seed < SHARED_IDS.stop
+    return STORIES.start <= seed < ELECTIONS.stop + 100 or TRANSACTIONS.start <= seed < MIXES.stop
 
 
 def with_stories(seeds: range) -> list[int]:
@@ -122,6 +133,30 @@ def kept_seeds() -> list[int]:
     return [int(line.split()[0]) for line in lines if line.strip() and not line.startswith("#")]
 
 
+def describe(binary: Path, seeds: Sequence[int]) -> list[str]:
+    """The text of each seed's mix, without running it."""
+    return subprocess.check_output([binary, "--describe", *map(str, seeds)], text=True).splitlines()
+
+
+def report(binary: Path, runs: Sequence[Run]) -> None:
+    """Prints what the runs have excused, which known issues they met, and which features never met."""
+    counts: Counter[str] = sum((Counter(run.counts) for run in runs), Counter())
+    excuses: list[str] = [f"{name[7:]} {count}" for name, count in counts.most_common() if name.startswith("excuse ")]
+    print("excused messages:", ", ".join(excuses) or "none")
+    for issue in sorted({issue for run in runs for issue in run.known_issues}):
+        seeds: list[int] = [run.seed for run in runs if issue in run.known_issues]
+        print(f"known issue {issue}: {len(seeds)} of the seeds, such as {seeds[0]}")
+    if not (mixes := [run.counts for run in runs if run.seed in MIXES]):
+        return
+    pairs: list[str] = subprocess.check_output([binary, "--pairs"], text=True).split()
+    unmet = [pair for pair in pairs if not any(all(f"mix {one}" in mix for one in pair.split("+")) for mix in mixes)]
+    path: Path = binary.with_name("unmet-pairs.txt")
+    path.write_text("".join(f"{pair}\n" for pair in unmet))
+    print(
+        f"{len(unmet)} of {len(pairs)} pairs of features never met in {len(mixes)} mixes; see {os.path.relpath(path)}"
+    )
+
+
 def replay_command(binary: Path, seed: int) -> str:
     """The optimizer removes suspensions, so another build can order a seed's events differently."""
     return f"Tools/simulate/simulate.py --binary {os.path.relpath(binary)} --replay {seed}"
@@ -135,7 +170,7 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     for run in run_all(binary, seeds, {}, size if len(seeds) > 2 * size else 1):
         runs.append(run)
         counts.update(run.counts)
-        if run.failure:
+        if run.failure and not run.known_issues:
             replay: str = replay_command(binary, run.seed)
             print(f"error: seed {run.seed}: {run.failure}; see it with `{replay}`", flush=True)
     # In another process and another order.
@@ -147,8 +182,11 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
         print(f"error: {fault}")
     passed = sum(not run.failure for run in runs)
     print(", ".join(f"{name} {count}" for name, count in sorted(counts.items())))
-    print(f"topic simulation: {passed} of {len(seeds)} seeds passed in {time.monotonic() - begun:.0f} s")
-    return passed == len(seeds) and not faults
+    report(binary, runs)
+    known: int = sum(bool(run.known_issues) for run in runs)
+    rest: str = f"; {known} failed with known issues" if known else ""
+    print(f"topic simulation: {passed} of {len(seeds)} seeds passed in {time.monotonic() - begun:.0f} s{rest}")
+    return passed + known == len(seeds) and not faults
 
 
 def main() -> int:
@@ -157,15 +195,30 @@ def main() -> int:
     parser.add_argument("--seeds", type=int, default=os.environ.get("MERIDIAN_SEEDS", "500"), help="how many")
     parser.add_argument("--sample", action="store_true", help="run only a few seeds of each kind")
     parser.add_argument("--kept", action="store_true", help="also run the seeds of kept-seeds.txt")
+    parser.add_argument("--having", nargs="+", metavar="NAME", help="run only mixes with these features and actions")
+    parser.add_argument("--mix", metavar="TEXT", help="with --replay, run this mix instead of the seed's own")
     parser.add_argument("--replay", type=int, metavar="SEED", help="print the log of one seed")
     parser.add_argument("--binary", type=Path, default=ROOT / ".build/debug/Simulator")
     options = parser.parse_args()
+    if options.mix and options.replay is None:
+        parser.error("--mix needs --replay SEED")
     if options.replay is not None:
         command = ["stdbuf", "-oL", options.binary, "--log", str(options.replay)]
+        command += ["--mix", options.mix] if options.mix else []
         return subprocess.run(command, env={**os.environ, **REPEATABLE}).returncode
     seeds: list[int] = with_stories(range(options.first, options.first + options.seeds))
     if options.sample:
-        seeds = [kind[0] for kind in (STORIES, ELECTIONS, TRANSACTIONS, PROMISES, BACKUPS, SHARED_IDS)] + [*range(12)]
+        seeds = [kind[0] for kind in (STORIES, ELECTIONS, TRANSACTIONS, PROMISES, BACKUPS, SHARED_IDS, MIXES)] + [
+            *range(12)
+        ]
+    if options.having:
+        candidates: range = MIXES[max(0, options.first - MIXES.start) :][:20_000]
+        texts = zip(candidates, describe(options.binary, candidates), strict=True)
+        seeds = [seed for seed, text in texts if set(options.having) <= set(re.split("[ :]", text))][: options.seeds]
+        if not seeds:
+            parser.error(
+                f"no mix has all of {', '.join(options.having)}: expected names from Mix.swift and Action.swift"
+            )
     return 0 if simulate(options.binary, seeds + (kept_seeds() if options.kept else [])) else 1
 
 

@@ -2,7 +2,7 @@
 package struct HealthFacts: Sendable {
   let lag: MeshLag
   /// The current reports in full, for the checks that compare the regions' configuration.
-  var statuses: [RegionStatus] = []
+  package var statuses: [RegionStatus] = []
   var inspection: InspectionFacts?
 
   package init(_ lag: MeshLag) { self.lag = lag }

@@ -109,7 +109,7 @@ final class LibraryClient: @unchecked Sendable {
   }
 
   /// With automatic failover, the URL lists all regions, and nobody tells the client which are unreachable.
-  private var listsAllRegions: Bool { witness.story.election != nil }
+  private var listsAllRegions: Bool { witness.story.election != nil || shape.mix != nil }
 
   private var configuredHosts: [String] {
     regions.filter(canReach).prefix(listsAllRegions ? .max : 1).flatMap(shape.publicHosts)
@@ -129,7 +129,7 @@ final class LibraryClient: @unchecked Sendable {
   private func connect(toOneOf hosts: [String], leadingTo broker: ServiceAddress? = nil) async throws
     -> PulsarConnection
   {
-    guard let host = stage.dice.pick(1, of: preferred(of: hosts.filter(canReach))).first else {
+    guard let host = stage.network.pick(1, of: preferred(of: hosts.filter(canReach))).first else {
       throw PulsarClientError.connection("no route to \(hosts)")
     }
     let address = ServiceAddress(host: host, port: 6650, isTLS: false)

@@ -86,6 +86,11 @@ struct Story {
     if election.durability == .synchronous { features.insert(.quorum) }
   }
 
+  /// Only the settings of a ``Mix``, which has its own steps.
+  init(_ features: Set<Feature>, _ election: ElectionPlot?) {
+    (steps, self.election, self.features) = ([], election, features)
+  }
+
   init(seed: UInt64, _ dice: Dice) {
     let plot: (steps: [Step], with: Set<Feature>, without: Set<Feature>) = Self.plots[
       Int(seed - Self.seeds.lowerBound) % Self.plots.count]

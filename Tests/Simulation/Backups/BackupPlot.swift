@@ -24,6 +24,11 @@ struct BackupPlot {
   let interval: Duration
   let policy: BackupPolicy
 
+  init(every interval: Duration) {
+    (storySeed, self.interval) = (nil, interval)
+    policy = BackupPolicy(to: BackupLocation("s3://vault"), keyFile: "/backup.key", keepMs: 3_600_000)
+  }
+
   /// Nil for the seeds without backups.
   init?(seed: UInt64, _ dice: Dice) {
     guard Self.seeds.contains(seed) else { return nil }

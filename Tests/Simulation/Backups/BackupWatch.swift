@@ -42,7 +42,7 @@ final class BackupWatch: @unchecked Sendable {
 
   func look() {
     chronicle.look()
-    let host: BrokerHost = stage.dice.pick(region.brokers)
+    let host: BrokerHost = stage.network.pick(region.brokers)
     guard stage.now >= nextCall, hasNamespace, let service = host.core?.backups else { return }
     nextCall = stage.now + .milliseconds(750)
     host.machine?.run { [self] in

@@ -32,7 +32,7 @@ final class Vault: @unchecked Sendable {
   func access(from broker: BrokerHost) -> BackupAccess {
     let hooked: SimulatedObjectStore = store.hooked { [self] request, isDone in
       if request == .put { onWrite(broker) }
-      try await pause(for: stage.milliseconds(1...20))
+      try await pause(for: stage.network.milliseconds(1...20))
       while suffers(.hangingBucket) { try await pause(for: TimeAmount.milliseconds(100)) }
       if suffers(isDone ? .lostBucketAnswers : .refusingBucket) {
         throw ObjectStoreError(.unavailable, "the bucket is down")

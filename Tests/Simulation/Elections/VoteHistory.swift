@@ -56,8 +56,11 @@ final class VoteHistory {
       if before?.mandate.isDisabled == false { witness.report("votes", "\(voter.name) deletes a vote that is in use") }
       return
     }
-    checkWriter(in: voter)
-    if let before, vote.promised < before.promised || vote.mandate.version < before.mandate.version {
+    // Any broker may record that its region has lost the vote.
+    if !vote.isLost { checkWriter(in: voter) }
+    if let before, !before.isLost, !vote.isLost,
+      vote.promised < before.promised || vote.mandate.version < before.mandate.version
+    {
       witness.report("votes", "the vote of \(voter.name) goes back from \(before.summary) to \(vote.summary)")
     }
     if plot.isObserving, let before, vote.promised != before.promised || vote.mandate.needsLease {

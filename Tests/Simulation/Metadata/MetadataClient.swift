@@ -35,14 +35,14 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   private func call<Value: Sendable>(_ body: @escaping (MetadataServer) throws -> Value) async throws -> Value {
     calls += 1
     return try await withUnsafeThrowingContinuation { answer in
-      stage.after(isCut ? .seconds(1) : stage.microseconds(200...3000)) { [self] in
+      stage.after(isCut ? .seconds(1) : stage.network.microseconds(200...3000)) { [self] in
         let lost = Result<Value, any Error>.failure(MetadataError.storage("no answer"))
-        guard !isCut, !stage.dice.percent(failures / 2) else { return answer.resume(with: lost) }
+        guard !isCut, !stage.network.percent(failures / 2) else { return answer.resume(with: lost) }
         server.requests += 1
         let result = Result { try body(server) }
-        let said = stage.dice.percent(failures / 2) ? lost : result
-        guard stage.dice.percent(25) else { return answer.resume(with: said) }
-        stage.after(stage.microseconds(200...3000)) { answer.resume(with: said) }
+        let said = stage.network.percent(failures / 2) ? lost : result
+        guard stage.network.percent(25) else { return answer.resume(with: said) }
+        stage.after(stage.network.microseconds(200...3000)) { answer.resume(with: said) }
       }
     }
   }

@@ -82,6 +82,9 @@ final class MetadataServer {
     }
   }
 
+  /// No client may be running.
+  func wipe() { (records, sequences, leaseOfKey) = ([:], [:], [:]) }
+
   func grant(to client: MetadataClient) -> Int64 {
     revision += 1
     holders[revision] = client

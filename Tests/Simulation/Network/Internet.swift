@@ -38,11 +38,11 @@ final class Internet {
 
   /// How long a packet takes that is sent now; nil: it is lost.
   func delay(from: Machine, to: Machine) -> TimeAmount? {
-    var delay = stage.microseconds(50...400)
+    var delay = stage.network.microseconds(50...400)
     if from.region != to.region { delay = delay + .nanoseconds(roundTrip.nanoseconds / 2) }
     for trouble in troubles where from.isMeant(by: trouble.from) && to.isMeant(by: trouble.to) {
-      if trouble.isCut || stage.dice.percent(trouble.loss) { return nil }
-      delay = delay + stage.milliseconds(0...trouble.jitterMs)
+      if trouble.isCut || stage.network.percent(trouble.loss) { return nil }
+      delay = delay + stage.network.milliseconds(0...trouble.jitterMs)
     }
     return delay
   }

@@ -4,6 +4,7 @@ import Broker
 import Catalog
 import EventLoops
 import GeoReplication
+import Ledgers
 import Region
 import Telemetry
 import Topics
@@ -69,7 +70,8 @@ final class AdminHost: @unchecked Sendable {
   }
 
   /// The server ends with its process. A graceful shutdown would close connections in the order of their addresses.
-  func listen(for core: BrokerCore) async throws {
+  func listen(for core: BrokerCore, _ ledgers: LedgerClient) async throws {
+    sources.storage = BookieAdminSources(bookies: [], ledgers: ledgers)
     let machine: Machine = metadata.machine
     var configuration: AdminServerConfiguration = AdminServerConfiguration()
     (configuration.port, configuration.brokerID, configuration.consoleEnabled) = (Self.port, machine.name, false)

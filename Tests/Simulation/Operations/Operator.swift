@@ -20,13 +20,16 @@ final class Operator: @unchecked Sendable {
 
   /// All regions, as a command on `machine` reaches them.
   func regions(from machine: Machine, beforeChange: @escaping @Sendable () -> Void = {}) throws -> RegionSet {
-    let endpoints: [RegionEndpoint] = try names.map { name in
+    RegionSet(try endpoints(from: machine, beforeChange: beforeChange), group: machine.process)
+  }
+
+  func endpoints(from machine: Machine, beforeChange: @escaping @Sendable () -> Void = {}) throws -> [RegionEndpoint] {
+    try names.map { name in
       let url: String = mesh.shape.adminURL(of: name)
       let transport: OperatorTransport = try OperatorTransport(
         to: name, at: url, from: machine, beforeChange: beforeChange)
       return RegionEndpoint(name: name, adminURL: url, identity: AdminIdentity(over: transport))
     }
-    return RegionSet(endpoints, group: machine.process)
   }
 
   /// Starts a command in any region, and sometimes kills it while a change is in flight. It replaces an earlier command of

@@ -17,7 +17,7 @@ final class BookieHost: @unchecked Sendable {
   init(_ name: String, _ region: RegionLife) {
     self.name = name
     self.region = region
-    disk = SimulatedDisk(region.stage.dice, region.stage.tally)
+    disk = SimulatedDisk(region.stage.network, region.stage.tally)
   }
 
   private var stage: Stage { region.stage }
@@ -90,7 +90,7 @@ final class BookieHost: @unchecked Sendable {
       crash(for: .milliseconds(300))
     }
     bookie.environment = StorageEnvironment(
-      files: disk, now: { .now() }, wallClock: WallClock.nowMs, random: { self.stage.dice.next() | 1 },
+      files: disk, now: { .now() }, wallClock: WallClock.nowMs, random: { self.stage.network.next() | 1 },
       hasThreads: false)
     return bookie
   }

@@ -64,11 +64,11 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
   func start() {
     guard !region.isLost else { return }
     guard outages == 0 else { return stage.after(.milliseconds(250)) { self.start() } }
-    let machine = Machine(name, in: region.name, loops: stage.dice.number(1...2), region.internet)
+    let machine = Machine(name, in: region.name, loops: stage.network.number(1...2), region.internet)
     let metadata = MetadataClient(region.metadata, machine)
     (self.machine, self.metadata) = (machine, metadata)
     if region.shape.story?.election?.hasDrift == true {
-      machine.process.bootClock.setRate(stage.dice.pick([0.95, 1.05, 0.98, 1.02]), at: stage.now)
+      machine.process.bootClock.setRate(stage.network.pick([0.95, 1.05, 0.98, 1.02]), at: stage.now)
     }
     machine.process.afterTurn = { [self] in region.history.checkPositions(of: self, in: region) }
     machine.run { [self] in
@@ -134,7 +134,8 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       ledgers: ledgers,
       member: region.isWitness
         ? nil : .init(name: name, sessionTimeout: session, balance: BalanceConfiguration(), peers: self),
-      archives: region.shape.story?.has(.offload) == true ? MemoryArchives(of: region, on: machine) : nil,
+      archives: region.shape.story?.has(.offload) == true && !region.isWitness
+        ? MemoryArchives(of: region, on: machine) : nil,
       backup: backup, backupAccess: backup == nil ? nil : region.vault.access(from: self),
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
@@ -155,7 +156,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     failover?.start()
     parts.add("failover automation") { [failover] in failover?.stop() }
     machine.process.afterTurn = afterTurn
-    try await admin?.listen(for: core)
+    try await admin?.listen(for: core, ledgers)
     (self.core, self.parts, self.regionLag) = (core, parts, regionLag)
   }
 
@@ -170,6 +171,8 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       if !region.isSetUp, self === region.brokers[0] {
         await stage.logger(name).attempt("set the region up") { try await region.setUp(core.broker) }
       }
+      // Its judge asks through the admin API.
+      if region.isSetUp, region.shape.mix != nil { return }
       let (asked, betrayals, wasDeceived) = (stage.now, region.metadata.betrayals, region.hasDeceivedBroker)
       let report = await regionLag.report()
       guard self.core != nil else { return }
@@ -177,7 +180,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
         region.history.check(report, askedAt: asked, of: region)
       }
       lag = report
-      try await pause(for: stage.milliseconds(50...600 * region.brokers.count))
+      try await pause(for: stage.network.milliseconds(50...600 * region.brokers.count))
     }
   }
 
@@ -211,6 +214,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       if !region.shape.isTailCached { broker.managedLedgerCacheSize = 0 }
       if region.shape.isCrowded { (broker.maxMessagePublishBufferSize, broker.maxReadsInFlightSize) = (4096, 64) }
       region.shape.story?.configure(&broker)
+      region.shape.mix?.configure(&broker)
       if region.shape.story?.election?.sickness != nil || region.shape.hasProxies, !region.isWitness {
         broker.publicAddress = BrokerAddress(
           serviceURL: region.shape.publicURL(of: region.name), serviceURLTLS: "",

@@ -9,7 +9,7 @@ struct MemoryArchives: LedgerArchives {
 
   init(of region: RegionLife, on machine: Machine) {
     var store: SimulatedObjectStore = region.objects.hooked { [stage = region.stage] request, isDone in
-      try await pause(for: stage.milliseconds(1...10))
+      try await pause(for: stage.network.milliseconds(1...10))
       while StoreFault.hangingStore.strikes(in: region) { try await pause(for: TimeAmount.milliseconds(100)) }
       if isDone, case .read = request { stage.tally.note(.offload) }
     }

@@ -32,7 +32,9 @@ final class RegionLife: @unchecked Sendable {
   /// Whether clusters, namespaces and subscriptions have been made.
   var isSetUp = false
   /// Whether a clock here was ever wrong, so that a later broker cannot know the age of a message.
-  var hadWrongClock = false
+  var hadWrongClock: Bool { clockErrorMs > 0 }
+  /// The sum of all jumps and drifts, which bounds the error of any time that was measured here.
+  var clockErrorMs: Int64 = 0
   var hasClockGoneBack: Bool = false
   /// Whether brokers start without the capabilities for relays.
   var runsPreviousRelease: Bool = false
@@ -127,7 +129,8 @@ final class RegionLife: @unchecked Sendable {
     }
     let members: [String] = shape.initialRegions(of: name)
     if let story = shape.story, members.count > 1, policies.cachedPolicies(for: Witness.topic.namespace) == nil {
-      try await policies.createNamespace(Witness.topic.namespace, story.policies(for: members))
+      try await policies.createNamespace(
+        Witness.topic.namespace, shape.mix?.policies(for: members) ?? story.policies(for: members))
     }
     if shape.syncsPolicies { try await PolicyOperator.setUp(policies, regions: shape.regions) }
     isSetUp = true

@@ -57,7 +57,7 @@ struct RemoteSite: FailoverSite, RefillSite, @unchecked Sendable {
     within timeout: TimeAmount = .seconds(3), _ body: @escaping @Sendable (Broker) async throws -> Answer
   ) async throws -> Answer {
     let (stage, internet) = (region.stage, region.internet)
-    guard !region.isLost, let host = stage.dice.pick(1, of: region.brokers.filter { $0.core != nil }).first,
+    guard !region.isLost, let host = stage.network.pick(1, of: region.brokers.filter { $0.core != nil }).first,
       let broker = host.core?.broker, let far = host.machine
     else { throw BrokerError.notReady("no broker is running") }
     let (answers, answer) = AsyncThrowingStream.makeStream(of: Answer.self)

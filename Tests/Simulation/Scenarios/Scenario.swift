@@ -31,7 +31,7 @@ extension Scenario {
 
 /// The scenario of a seed. `Tools/simulate/mutants.py` relies on the assignment.
 enum ScenarioKind {
-  case subscriptions, quorum, failover, unloading, relays, operations, applications
+  case subscriptions, quorum, failover, unloading, relays, operations, applications, mix
 
   init?(seed: UInt64) {
     switch seed % 6 {
@@ -56,6 +56,7 @@ enum ScenarioKind {
       mesh.shape.story.map { story -> any Scenario in
         story.election.map { ElectionScenario(mesh, story, $0) } ?? ApplicationScenario(mesh, story)
       }
+    case .mix: MixScenario(mesh)
     case .relays: mesh.shape.plot.map { RelayScenario(mesh, $0) }
     }
   }

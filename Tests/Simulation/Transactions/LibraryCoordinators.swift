@@ -68,7 +68,7 @@ final class LibraryCoordinators: @unchecked Sendable {
       var isFinal: Bool = false
       do {
         let connection: PulsarConnection = try await connection(to: command.id.coordinator)
-        let answer: ProtoBaseCommand = try await ask(command, on: connection)
+        let answer: ProtoBaseCommand = try await connection.ask(command)
         guard let response = answer.transactionResponse else { throw Violation("the answer is \(answer.type)") }
         if response.txnidMostBits != command.id.coordinator {
           books.witness.report("R18, IDs", "\(connection.address) answers \(command) for another coordinator")
@@ -91,22 +91,29 @@ final class LibraryCoordinators: @unchecked Sendable {
 
   private func connection(to coordinator: UInt64) async throws -> PulsarConnection {
     if let known = connections[coordinator] { return known }
-    let topic: TopicName = try TopicName("persistent://pulsar/system/transaction_coordinator_assign")
-    let connection: PulsarConnection = try await client.lookUp(topic.partition(Int(coordinator)), at: nil)
-    let answer: ProtoCommandTcClientConnectResponse = try await ask(.connect(coordinator: coordinator), on: connection)
-      .tcClientConnectResponse
-    guard !answer.hasError else { throw PulsarClientError.broker(answer.error, answer.message) }
+    let connection: PulsarConnection = try await client.connect(toCoordinator: coordinator)
     connections[coordinator] = connection
     return connection
   }
+}
 
-  private func ask(_ command: TransactionCommand, on connection: PulsarConnection) async throws -> ProtoBaseCommand {
-    let id: UInt64 = connection.makeID()
-    return try await connection.ask(command.request(id: id), id)
+extension PulsarConnection {
+  func ask(_ command: TransactionCommand) async throws -> ProtoBaseCommand {
+    let id: UInt64 = makeID()
+    return try await ask(command.request(id: id), id)
   }
 }
 
 extension LibraryClient {
+  func connect(toCoordinator coordinator: UInt64) async throws -> PulsarConnection {
+    let topic: TopicName = try TopicName("persistent://pulsar/system/transaction_coordinator_assign")
+    let connection: PulsarConnection = try await lookUp(topic.partition(Int(coordinator)), at: nil)
+    let answer: ProtoCommandTcClientConnectResponse = try await connection.ask(.connect(coordinator: coordinator))
+      .tcClientConnectResponse
+    guard !answer.hasError else { throw PulsarClientError.broker(answer.error, answer.message) }
+    return connection
+  }
+
   func backOff() async {
     // Nothing cancels the tasks of a simulated application.
     try? await pause(for: TimeAmount.milliseconds(300))

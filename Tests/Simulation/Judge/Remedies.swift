@@ -1,0 +1,109 @@
+import AdminClient
+import Catalog
+import MeshHealth
+
+/// Does what findings and interrupted commands tell the operator to do.
+final class Remedies: @unchecked Sendable {
+  private enum Remedy: Hashable {
+    case refill(String)
+    case replace(TopicName, String)
+    case acceptLoss(of: String)
+    case acceptGaps(from: String, to: String)
+    case resume(from: String, to: String)
+    case rebuild(String)
+    case abandonRestore(String)
+    case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog
+  }
+
+  private let sites: Deployment
+  private let commands: Commands
+  private let repairs: Repairs
+  private let workload: Workload
+  private var applied: Set<Remedy> = []
+
+  init(_ sites: Deployment, _ commands: Commands, _ repairs: Repairs, _ workload: Workload) {
+    (self.sites, self.commands, self.repairs, self.workload) = (sites, commands, repairs, workload)
+  }
+
+  /// A command that fails says that it must be repeated, so health need not.
+  func finishCommands() async {
+    await attempt("cancel the failover") {
+      if sites.regions.contains(where: { $0.home(of: .moving).transition != nil }) {
+        try await commands.cancelFailover()
+      }
+    }
+    await attempt("add the last region") { if sites.mix.has(.lateRegion) { try await repairs.addRegion() } }
+    await attempt("finish the refills") {
+      do { try await repairs.finishRefills() } catch { try await repairs.cancelRefill() }
+    }
+    await attempt("enable elections") { if !sites.hasElections { try await commands.enableElections() } }
+  }
+
+  func apply(to findings: [Finding]) async {
+    var chosen: [Remedy] = []
+    for options in findings.map(options) {
+      if let remedy = options.first(where: { !applied.contains($0) }) ?? options.last, !chosen.contains(remedy) {
+        chosen.append(remedy)
+      }
+    }
+    for remedy in chosen {
+      sites.stage.note("REMEDY \(remedy)")
+      sites.stage.tally.note("remedy \("\(remedy)".prefix { $0 != "(" })")
+      applied.insert(remedy)
+      await attempt("apply a remedy") { try await run(remedy) }
+    }
+  }
+
+  /// In the order in which the finding offers them. Empty if it only says to wait or to investigate.
+  private func options(for finding: Finding) -> [Remedy] {
+    let (region, target): (String, String) = (finding.subject.region ?? "", finding.subject.to ?? "")
+    func says(_ words: String) -> Bool { finding.text.contains(words) || finding.remedy.contains(words) }
+    switch finding.code {
+    case .loss, .relayedLoss, .blockedRelay: return [.refill(target), .acceptLoss(of: region)]
+    case .gap:
+      let topics: [TopicName] = finding.items.compactMap {
+        try? TopicName(String($0.prefix { $0 != " " })).partitionedTopic
+      }
+      return (says("--replace") ? topics.map { .replace($0, target) } : []) + [.acceptGaps(from: region, to: target)]
+    case .pause: return sites.members.filter { says("--to \($0)") }.map { .resume(from: region, to: $0) }
+    case .closed: return [.refill(region)]
+    case .restore: return [.abandonRestore(region)]
+    case .missingClients: return [.dismissClients]
+    case .messageIDs where says("--message-ids shared"):
+      let topics: [TopicName] = says("refill the topic") ? workload.topics.filter { says("(\($0))") } : []
+      return topics.flatMap { topic in sites.standbys.map { .replace(topic.partitionedTopic, $0.name) } } + [.shareIDs]
+    case .link where says("this region was restored from an older copy"): return [.rebuild(region)]
+    case _ where says("Start it empty"): return sites.members.filter { says("\($0) was restored") }.map(Remedy.rebuild)
+    case _ where says("auto disable"): return [.restartElections]
+    case _ where says("auto enable"): return [.enableElections]
+    case _ where says("would skip"): return [.consumeBacklog]
+    default: return []
+    }
+  }
+
+  private func run(_ remedy: Remedy) async throws {
+    switch remedy {
+    case .refill(let region): try await repairs.refill(region)
+    case .replace(let topic, let region):
+      // Its refusal asks for that.
+      if sites.mix.has(.protection) { try await commands.set("protection", to: NamespaceProtection?.none, in: region) }
+      try await repairs.replace(topic, in: region)
+    case .acceptLoss(let region): try await commands.acceptLoss(of: region)
+    case .acceptGaps(let from, let to): try await commands.acceptGaps(from: from, to: to)
+    case .resume(let from, let to): try await commands.setPaused(false, from: from, to: to)
+    case .rebuild(let region): try await repairs.rebuild(sites.region(region))
+    case .abandonRestore(let region): try await commands.abandonRestore(in: region)
+    case .dismissClients: try await commands.dismissClients()
+    case .shareIDs: try await commands.failOver(to: sites.active.name, sharesIDs: true)
+    case .enableElections: try await commands.enableElections()
+    case .restartElections:
+      try await commands.disableElections()
+      try await commands.enableElections()
+    case .consumeBacklog: for topic in workload.topics { try await workload.reader(of: topic).consume(count: .max) }
+    }
+  }
+
+  private func attempt(_ what: String, _ body: () async throws -> Void) async {
+    do { try await body() } catch { sites.stage.note("OPERATOR failed to \(what): \(error)") }
+  }
+}

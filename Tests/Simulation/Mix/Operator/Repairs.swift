@@ -1,0 +1,143 @@
+import Catalog
+import EventLoops
+import Failover
+import MeshOperations
+
+/// The manual's procedures for adding, rebuilding and refilling a region.
+final class Repairs: @unchecked Sendable {
+  private let sites: Deployment
+  private let judge: Judge
+  private let commands: Commands
+  private let workload: Workload
+  /// The regions that were rebuilt, and are not yet refilled and set up.
+  private var empty: Set<String> = []
+  /// The regions whose disks an operator is working on.
+  private var claimed: Set<String> = []
+  private var hasLastRegion: Bool = false
+
+  init(_ sites: Deployment, _ judge: Judge, _ commands: Commands, _ workload: Workload) {
+    (self.sites, self.judge, self.commands, self.workload) = (sites, judge, commands, workload)
+  }
+
+  private var mix: Mix { sites.mix }
+
+  /// Runs a disaster and its repair, unless no intact region would be left.
+  func claim(_ region: RegionLife, _ body: () async throws -> Void) async throws {
+    let others: [RegionLife] = sites.regions.filter { $0 !== region && !claimed.union(empty).contains($0.name) }
+    guard !region.isLost, !claimed.union(empty).contains(region.name),
+      others.contains(where: { hasLastRegion || sites.mesh.shape.initialRegions(of: $0.name).count > 1 })
+    else { throw Violation("\(region.name) is being repaired, or is the last intact region") }
+    claimed.insert(region.name)
+    defer { claimed.remove(region.name) }
+    try await body()
+  }
+
+  /// Sets the policies that each region has for itself.
+  func setUp(_ region: String) async throws {
+    if mix.has(.protection) {
+      try await commands.set("protection", to: NamespaceProtection(keepSeconds: 20), in: region)
+    }
+    if let backup = sites.mesh.shape.backup { try await commands.set("backup", to: backup.policy, in: region) }
+  }
+
+  func addRegion() async throws {
+    guard !hasLastRegion else { return }
+    guard empty.isEmpty else { throw Violation("a region must be refilled first") }
+    sites.members = sites.mesh.shape.regions
+    for namespace in mix.namespaces { try await commands.enableReplication(of: namespace) }
+    try await setUp(sites.members[2])
+    (hasLastRegion, workload.client.regions) = (true, sites.members)
+    try await commands.enableElections()
+  }
+
+  func rebuild(_ region: RegionLife) async throws {
+    try await claim(region) {
+      judge.willDamage(judge.messages, in: region, by: .operation(.rebuild))
+      sites.mesh.rebuild(region, staysEmpty: true)
+      let next: RegionLife = sites.region(region.name)
+      next.startsClosed = true
+      empty.insert(region.name)
+      let start: () -> Void = Outage.kill.begin(in: next, of: sites.mesh)
+      defer { start() }
+      try await leave(region.name)
+    }
+    try await pause(for: TimeAmount.seconds(1))
+    try await commands.repeating { try await refill(region.name) }
+    try await commands.enableElections()
+  }
+
+  private func leave(_ lost: String) async throws {
+    if sites.hasElections { try await sites.wait(.seconds(20)) { sites.home.region != lost } }
+    try await commands.repeating {
+      guard sites.home.region == lost, let heir = sites.standbys.first(where: { !empty.contains($0.name) }) else {
+        return
+      }
+      try await commands.failOver(to: heir.name, isForced: true, acceptsLoss: sites.hasElections)
+    }
+  }
+
+  func refill(_ region: String, without omitted: [String] = []) async throws {
+    let life: RegionLife = sites.region(region)
+    for namespace in mix.namespaces {
+      var request = RefillRequest(namespace)
+      request.omitted = omitted
+      try await run(request, in: region)
+    }
+    guard empty.contains(region) else { return }
+    try await commands.joinWitness(region)
+    try await setUp(region)
+    if !life.isLost { empty.remove(region) }
+  }
+
+  func replace(_ topic: TopicName, in region: String) async throws {
+    var request = RefillRequest(topic.namespace)
+    (request.topic, request.options.replaces) = (topic, true)
+    defer { if sites.home.isActive(region) { workload.restartReaders(of: topic) } }
+    try await run(request, in: region)
+  }
+
+  func cancelRefill() async throws {
+    guard let order = orders(of: Mix.namespace).first else { throw Violation("no refill is running") }
+    try await commands.run("cancel the refill") {
+      var request = RefillRequest(Mix.namespace)
+      request.topic = try order.topic.map { try TopicName($0) }
+      _ = try await RefillCancellation(request, of: order.region, in: $0.regions).run { _ in }
+    }
+    // As its plan says.
+    if let topic = order.topic { try await replace(TopicName(topic), in: order.region) }
+  }
+
+  func finishRefills() async throws {
+    for order in mix.namespaces.compactMap({ orders(of: $0).first }) {
+      if let topic = order.topic {
+        try await replace(TopicName(topic), in: order.region)
+      } else {
+        try await refill(order.region)
+      }
+    }
+    for region in empty.sorted() { try await refill(region) }
+  }
+
+  private func orders(of namespace: NamespaceName) -> [RefillOrder] {
+    sites.regions.compactMap { sites.policies(of: namespace, in: $0)?.refill }.filter { $0.purpose == .refill }
+  }
+
+  private func run(_ request: RefillRequest, in region: String) async throws {
+    try await commands.run("refill \(request.topic?.localName ?? "\(request.namespace)") in \(region)") { [self] in
+      var operation = RefillOperation(request, of: region, in: $0.regions)
+      operation.stallTimeout = .seconds(30)
+      let covered: [Promise] =
+        request.topic.map(judge.messages) ?? judge.messages.filter { $0.topic.namespace == request.namespace }
+      let sources: [RegionLife] = sites.regions.filter { $0.name != region && !request.omitted.contains($0.name) }
+      let check: () -> Void = judge.willRefill(covered, in: sites.region(region), from: sources)
+      let plan: RefillRequest.Proposal = try await operation.plan()
+      if request.options.replaces {
+        // The command must first replicate what only this copy has, so it excuses no loss.
+        judge.willDamage(
+          covered.filter { judge.holders(of: $0).count > 1 }, in: sites.region(region), by: .operation(.replace))
+      }
+      _ = try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
+      check()
+    }
+  }
+}

@@ -1,0 +1,131 @@
+import AdminClient
+import Backup
+import Catalog
+import EventLoops
+import MeshOperations
+import Region
+import Statistics
+
+/// The manual's procedures for restoring a region's disks, its metadata, or one topic.
+struct Restores: Sendable {
+  let sites: Deployment
+  let judge: Judge
+  let commands: Commands
+  let repairs: Repairs
+  let workload: Workload
+
+  /// Takes a snapshot of all disks, and returns to it after `age`.
+  func restoreDisks(of region: RegionLife, age: TimeAmount) async throws {
+    try await repairs.claim(region) {
+      let restorers: [() -> Void] =
+        region.bookies.map { $0.disk.backUp() } + [region.metadata.backUp(), judge.holdings.backUp(region)]
+      try await goBack(region, after: age, by: .restoreDisks) { for restore in restorers { restore() } }
+    }
+    try await commands.repeating(commands.enableElections)
+  }
+
+  func restoreMetadata(of region: RegionLife, age: TimeAmount) async throws {
+    try await repairs.claim(region) {
+      let dump: MetadataDump = try await commands.run("dump the metadata of \(region.name)") {
+        try await MetadataDump(of: MetadataClient(region.metadata, $0.machine))
+      }
+      try await goBack(region, after: age, by: .restoreMetadata) {
+        region.metadata.wipe()
+        try await commands.repeating(for: .seconds(120)) {
+          try await commands.run("restore the metadata") {
+            try await dump.restore(into: MetadataClient(region.metadata, $0.machine))
+          }
+        }
+      }
+      for topic in workload.topics { try await commands.repeating { try await adopt(topic, in: region) } }
+    }
+    try await commands.repeating(commands.disableElections)
+    try await commands.repeating(commands.enableElections)
+  }
+
+  private func adopt(_ topic: TopicName, in region: RegionLife) async throws {
+    do {
+      try await commands.send(
+        "PUT", "/api/v1/ledger/adopt", query: ["topic": "\(topic)", "subscription": "adopted-\(sites.stage.nowMs)"],
+        in: region.name)
+      sites.stage.tally.note("adoptions")
+      try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region.name)
+    } catch let error as AdminClientError where error.status == 404 {
+      sites.stage.note("OPERATOR finds no orphaned ledger of \(topic.localName)")
+    }
+  }
+
+  private func goBack(
+    _ region: RegionLife, after age: TimeAmount, by operation: Action.Operation, _ restore: () async throws -> Void
+  )
+    async throws
+  {
+    let saved: Set<Int> = Set(
+      judge.messages.filter { judge.holdings.holds($0, in: region) && $0.transaction?.isSettled != false }.map(\.number)
+    )
+    try await pause(for: age)
+    commands.electionBans += 1
+    defer { commands.electionBans -= 1 }
+    if operation == .restoreDisks { try await commands.repeating(commands.disableElections) }
+    let start: () -> Void = Outage.kill.begin(in: region, of: sites.mesh)
+    for proxy in region.guests { proxy.crash() }
+    // The leases expire.
+    try await pause(for: TimeAmount.milliseconds(2500))
+    sites.stage.note("FAULT \(region.name) returns to an earlier state")
+    judge.willDamage(judge.messages.filter { !saved.contains($0.number) }, in: region, by: .operation(operation))
+    for message in judge.messages { message.isAcknowledgedEverywhere = false }
+    try await restore()
+    start()
+    if region.shape.hasProxies { ProxyHost.start(in: region) }
+    try await pause(for: TimeAmount.seconds(2))
+  }
+
+  /// Deletes the topic in all regions, and restores it from the active region's backup.
+  func restore(_ topic: TopicName) async throws {
+    guard !judge.messages(on: topic).isEmpty, workload.stopped.insert(topic).inserted else {
+      throw Violation("\(topic) is not in use")
+    }
+    defer { workload.stopped.remove(topic) }
+    guard try await sites.wait(.seconds(10), until: { workload.isIdle(topic) }) else {
+      throw Violation("\(topic) is busy")
+    }
+    let (source, all): (RegionLife, [Promise]) = (sites.active, judge.messages(on: topic))
+    let saved: [Promise] = all.filter { $0.lossExcuse == nil && judge.holdings.holds($0, in: source) }
+    let status: BackupStatus = try await awaitBackup(in: source.name)
+    for region in sites.members where sites.mix.has(.protection) {
+      try await commands.set("protection", to: NamespaceProtection?.none, in: region)
+    }
+    judge.willDamage(all, in: source, by: .operation(.restoreTopic))
+    for message in all { message.lossExcuse = .discarded }
+    workload.restartReaders(of: topic)
+    let path: String = AdminClient.path(of: topic) + (sites.mix.partitions(of: topic).count > 1 ? "/partitions" : "")
+    try await commands.send("DELETE", path, query: ["force": "true", "allRegions": "true"], in: source.name)
+    try await commands.repeating {
+      try await commands.run("restore \(topic.localName)") {
+        var request = RestoreRequest()
+        (request.series, request.atMs, request.topics) = (status.series, status.windowEndMs, [topic.localName])
+        var operation = RestoreOperation(
+          request, from: try source.vault.bucket(), to: try commands.client(of: sites.active.name),
+          on: $0.machine.process.any())
+        operation.retryTime = .seconds(10)
+        _ = try await operation.run { _ in }
+      }
+    }
+    for message in saved { message.lossExcuse = nil }
+  }
+
+  /// As `backup status --wait`.
+  private func awaitBackup(in region: String) async throws -> BackupStatus {
+    try await commands.run("wait for the backup") { _ in
+      let (client, begunMs): (AdminClient, Int64) = (try commands.client(of: region), sites.stage.nowMs)
+      let path: String = "/meridian/v1/namespaces/\(Mix.namespace)/backup"
+      for _ in 0..<15 {
+        try await client.post(path + "/round")
+        let status: BackupStatus = try await client.get(path)
+        if let end = status.windowEndMs, max(end, status.unchangedThroughMs ?? end) >= begunMs { return status }
+        try await pause(for: TimeAmount.seconds(1))
+      }
+      throw Violation("the backup does not catch up")
+    }
+  }
+}
