@@ -31,7 +31,7 @@ SWIFT_TESTS = Part(
     6,
     SWIFT_RESULT,
     [DEBUG_BUILD],
-    {name: os.environ.get(name, few) for name, few in (("MERIDIAN_SEEDS", "20"), ("MERIDIAN_ELECTION_SEEDS", "4"))},
+    {"MERIDIAN_SEEDS": os.environ.get("MERIDIAN_SEEDS", "20")},
 )
 # The duration of the Swift tests, which unlike that of a build does not depend on earlier runs.
 MACHINE_SPEED: Path = LOGS / "swift-test-seconds"
@@ -101,7 +101,7 @@ def second_tier() -> list[Part]:
     packages = Part("packages", ["Tools/package/package.sh"], 0.5, needs=[RELEASE_BUILD])
     simulator = Part("optimized simulator", [*IDLE, "scripts/build.sh", "Simulator"], 2.5, needs=[RELEASE_BUILD])
     optimized: list[str] = [*SIMULATE, "--binary=.build/release/Simulator", f"--seeds={seeds}", "--kept"]
-    models: str = "SimulationTests.*/(storage|region|noClientMisses)|RandomFaultTests"
+    models: str = "SimulationTests.*/(storage|region|noClientMisses)"
     return [
         chart_tests(),
         RELEASE_BUILD,

@@ -115,7 +115,7 @@ def all_simulations(directory: Path) -> list[Simulation]:
         # Below 500, from which on these two require every kind of fault to happen.
         Simulation("storage", 1, OTHER_SEEDS, 40, swift_test(tests, "StorageSimulationTests/storage")),
         Simulation("ledgers", 1, OTHER_SEEDS, 40, swift_test(tests, "RegionSimulationTests/region")),
-        Simulation("votes", 1, OTHER_SEEDS, 4, votes),
+        Simulation("votes", 1, OTHER_SEEDS, 24, votes),
         Simulation("series", 1, OTHER_SEEDS, 200, swift_test(tests, "SeriesModelTests/noClientMisses")),
         Simulation("coordinators", 1, OTHER_SEEDS, 4, swift_test(tests, "CoordinatorModelTests/transactionsStay")),
     ]

@@ -38,7 +38,10 @@ final class VoteHistory {
       if key == PolicyKey.namespaces + "\(Witness.topic.namespace)" { stored(voter.home(of: .moving), in: voter) }
     }
     mesh.regions[0].internet.onAccept = { [self] wire in
-      if wire.other?.machine.region == LibraryClient.place { watch(wire) }
+      // A proxy is a part of the network: it can deliver late what a broker has sent in time.
+      let proxy: String = ProxyHost.name(in: wire.machine.region)
+      guard wire.machine.name != proxy, let peer = wire.other?.machine else { return }
+      if peer.region == LibraryClient.place || peer.name == proxy { watch(wire) }
     }
   }
 

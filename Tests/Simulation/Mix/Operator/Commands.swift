@@ -227,19 +227,19 @@ final class Commands: @unchecked Sendable {
 
   func acceptLoss(of region: String) async throws {
     try await run("accept the loss of \(region)") {
-      try await self.store($0.view().acceptances(for: region), at: "accepted-losses")
+      try await self.store($0.view().acceptances(for: region), at: "accepted-losses", in: self.sites.members)
     }
   }
 
   func acceptGaps(from: String, to: String) async throws {
-    guard let link = LinkName("\(from):\(to)") else { throw Violation("\(from):\(to) is not a link") }
+    guard let link = LinkName("\(from):\(to)", allowsLoop: true) else { throw Violation("a gap has no link") }
     try await run("accept the gaps of \(link)") {
-      try await self.store($0.view().acceptances(on: link, namespace: nil), at: "accepted-gaps")
+      try await self.store($0.view().acceptances(on: link, namespace: nil), at: "accepted-gaps", in: [from, to])
     }
   }
 
-  private func store(_ records: [some Encodable & Sendable], at route: String) async throws {
-    for client in try sites.members.map(client) {
+  private func store(_ records: [some Encodable & Sendable], at route: String, in regions: [String]) async throws {
+    for client in try regions.map(client) {
       for record in records { try await client.post("/meridian/v1/mesh/\(route)", record) }
     }
   }
