@@ -72,8 +72,8 @@ simulate: setup ## Simulate SEEDS bookies, ledger clusters and meshes under faul
 replay: setup ## Print the log of the simulated mesh of SEED
 	@scripts/simulate.sh --replay $(SEED)
 
-mutants: setup ## Check that the mesh simulation finds bugs injected into the real code
-	Tools/simulate/mutants.py
+mutants: setup ## Check that the mesh simulation finds bugs injected into the real code (MUTANTS=--help lists the options)
+	Tools/simulate/mutants.py $(MUTANTS)
 
 faults: setup ## Kill, stop, fill and damage bookie processes under load for MINUTES minutes (MERIDIAN_SEED repeats a run)
 	MERIDIAN_FAULT_SECONDS=$$((60 * $(MINUTES))) MERIDIAN_FAULT_VERBOSE=1 swift test --filter RealFaultTests

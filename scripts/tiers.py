@@ -100,7 +100,7 @@ def second_tier() -> list[Part]:
     seeds = int(os.environ.get("MERIDIAN_SEEDS", "500"))
     packages = Part("packages", ["Tools/package/package.sh"], 0.5, needs=[RELEASE_BUILD])
     simulator = Part("optimized simulator", [*IDLE, "scripts/build.sh", "Simulator"], 2.5, needs=[RELEASE_BUILD])
-    optimized: list[str] = [*SIMULATE, "--binary=.build/release/Simulator", f"--seeds={seeds}", "--kept"]
+    optimized: list[str] = [*SIMULATE, "--binary=.build/release/Simulator", f"--seeds={seeds}"]
     models: str = "SimulationTests.*/(storage|region|noClientMisses)"
     return [
         chart_tests(),

@@ -69,6 +69,8 @@ final class History {
   var exclusions: [String: Exclusion] = [:]
   /// Whether a region has lost messages, so that gaps may be reported.
   var allowsGapRecords: Bool = false
+  /// The regions of a story that a refill could not give everything.
+  var partlyRefilled: Set<String> = []
   /// The most bytes that were added to a payload.
   var padding: Int = 0
   /// Changes the policies that a region is set up with.
@@ -246,7 +248,7 @@ final class History {
   private func checkLag(of topic: Topic, to: String, behind first: Record, at broker: BrokerHost) {
     guard let lag = broker.core?.replication.lag(of: topic, to: to), let since = first.acknowledgedAt else { return }
     let owed = debts.count { $0.record.origin === first.origin && $0.record.kind == first.kind && $0.to == to }
-    let age = first.origin.hadWrongClock ? 0 : Double((stage.now - since).nanoseconds) / 1e9
+    let age = Double((stage.now - since).nanoseconds) / 1e9 - Double(first.origin.clockErrorMs) / 1000
     guard lag.messages < owed || lag.seconds < age - 0.005, first.origin.owner(of: first.kind) === broker else {
       return
     }
@@ -271,7 +273,7 @@ final class History {
       if link.inFlightBytes > link.windowBytes + 250 * link.topics + padding {
         stage.fail("R9: \(region.name) has \(link.inFlightBytes) bytes under way in a window of \(link.windowBytes)")
       }
-      if link.gaps > 0, !allowsGapRecords, records.allSatisfy(\.gaps.isEmpty) {
+      if link.gaps > 0, !allowsGapRecords, !partlyRefilled.contains(link.to), records.allSatisfy(\.gaps.isEmpty) {
         stage.fail("R8: \(region.name) reports a gap towards \(link.to)")
       }
       let owed = debts.filter {
@@ -283,7 +285,7 @@ final class History {
         stage.fail("R7: \(region.name) says that \(link.to) lacks \(messages) messages, but it lacks \(owed.count)")
       }
       let age = Double((askedAt - since).nanoseconds) / 1e9
-      if let seconds = link.behindSeconds, seconds < age - 0.005, !region.hadWrongClock {
+      if let seconds = link.behindSeconds, seconds < age - 0.005 - Double(region.clockErrorMs) / 1000 {
         stage.fail("R7: \(region.name) says that \(link.to) is \(seconds) s behind, but it is \(age) s")
       }
     }

@@ -25,11 +25,9 @@ final class Stage: LogHandler, @unchecked Sendable {
   private var excused: Set<String> = []
   let isVerbose: Bool
 
-  /// - Parameter splitsStreams: false makes all three streams the same one.
-  init(seed: UInt64, isVerbose: Bool, splitsStreams: Bool = false) {
+  init(seed: UInt64, isVerbose: Bool) {
     world = World(seed: seed, wallClockMs: Self.zeroMs + 1000)
-    dice = Dice(seed)
-    (workload, network) = splitsStreams ? (dice.fork(), dice.fork().fork()) : (dice, dice)
+    (dice, workload, network) = (Dice(seed), Dice(seed).fork(), Dice(seed).fork().fork())
     loop = world.makeLoop()
     self.isVerbose = isVerbose
     // Crashed processes stop in the middle of tasks, which cannot be freed: so their world stays, too.

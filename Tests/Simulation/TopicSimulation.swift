@@ -13,7 +13,7 @@ public final class TopicSimulation {
 
   /// The mesh of a seed. With `isVerbose` it prints its log.
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
-    let stage = Stage(seed: seed, isVerbose: isVerbose, splitsStreams: Mix.seeds.contains(seed))
+    let stage = Stage(seed: seed, isVerbose: isVerbose)
     guard !Mix.seeds.contains(seed) else {
       self.init(MeshShape(Mix(Dice(~seed))), stage)
       return
@@ -36,7 +36,7 @@ public final class TopicSimulation {
 
   /// Runs a ``Mix`` from its text. The seed decides only the workload's details and the timing.
   public convenience init(mix text: String, seed: UInt64, isVerbose: Bool = false) throws {
-    self.init(MeshShape(try Mix(text)), Stage(seed: seed, isVerbose: isVerbose, splitsStreams: true))
+    self.init(MeshShape(try Mix(text)), Stage(seed: seed, isVerbose: isVerbose))
   }
 
   init(_ shape: MeshShape, _ stage: Stage) {

@@ -49,6 +49,20 @@ import Testing
     try run("elections quorum >0:restoreDisks:active:0:500", showing: .restoredVote)
   }
 
+  @Test func adoptionLeavesOutWhatWasReplicatedAgain() throws {
+    try run(
+      "idleUnloading \(publish(1)) >3000:restoreMetadata:standby:0:3000 +1000:publish:active:0:0 +3000:publish:active:0:0",
+      showing: .adoptedTwice)
+  }
+
+  @Test func adoptedMessagesWithANewerSchemaAreReplicated() throws {
+    try run(
+      """
+      schemas idleUnloading \(publish(1)) >3000:restoreMetadata:active:0:6000 +100:pauseLink:standby:0:3000
+      +100:isolate:standby:0:12000 +500:publish:active:0:0 \(publish(4))
+      """, showing: .adoptedSchema)
+  }
+
   @Test func restoredMessagesSurviveAnElection() throws {
     try run(
       "elections quorum backups bandwidthLimit batches \(publish(3)) >0:restoreTopic:active:0:0 >1000:kill:active:0:20000",

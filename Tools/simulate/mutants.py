@@ -6,6 +6,7 @@ All go into one copy of the sources, each behind a switch, so that one build ser
 
 import argparse
 import os
+import random
 import re
 import shutil
 import subprocess
@@ -15,7 +16,7 @@ from pathlib import Path
 
 from election_mistakes import ELECTION
 from mistakes import MISTAKES, SEEDS, Mistake
-from simulate import ROOT, run_all, run_process
+from simulate import MIXES, ROOT, run_all, run_process
 
 COPY = ROOT / ".build/mutants"
 # Lines of one name are one mistake: what is guarded twice shows only without both guards.
@@ -65,10 +66,9 @@ def build(texts: dict[Path, str]) -> Path:
     return COPY / ".build/debug/Simulator"
 
 
-def hunt(binary: Path, number: int, name: str) -> bool:
-    seeds: Sequence[int] = SEEDS[name]
-    for run in run_all(binary, seeds, {"MERIDIAN_MUTANT": str(number)}, size=4 if len(seeds) > 8 else 1):
-        if run.failure and not run_process(binary, [run.seed], {})[0].failure:
+def hunt(binary: Path, number: int, name: str, seeds: Sequence[int]) -> bool:
+    for run in run_all(binary, seeds, {"MERIDIAN_MUTANT": str(number)}, size=1):
+        if run.failure and not run.known_issues and not run_process(binary, [run.seed], {})[0].failure:
             print(f"caught   {name}: seed {run.seed}: {run.failure}", flush=True)
             return True
     print(f"SURVIVED {name}", flush=True)
@@ -120,15 +120,22 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("words", nargs="*", default=[""], help="only mistakes with one of these in their name")
     parser.add_argument("--check", action="store_true", help="only look whether each still fits the code")
+    parser.add_argument("--sample", type=int, metavar="N", help="only N random mistakes of the mesh simulation")
+    parser.add_argument("--mixes", type=int, metavar="N", help="search N mixes instead of each mistake's plot")
     options = parser.parse_args()
+    if any(count is not None and count < 1 for count in (options.sample, options.mixes)):
+        parser.error("invalid count: expected at least 1")
     texts = mutated(MISTAKES, "Sources")
     election = mutated(ELECTION, "Sources/Election")
     if options.check:
         return 0
-    caught = hunt_election(election, options.words)
+    caught = [] if options.sample or options.mixes else hunt_election(election, options.words)
     if chosen := [mistake for mistake in enumerate(NAMES) if any(w in mistake[1] for w in options.words)]:
         binary = build(texts)
-        caught += [hunt(binary, *mistake) for mistake in chosen]
+        for number, name in sorted(random.sample(chosen, min(len(chosen), options.sample or len(chosen)))):
+            caught.append(hunt(binary, number, name, MIXES[: options.mixes] if options.mixes else SEEDS[name]))
+    if not caught:
+        parser.error(f"no mistake has one of these in its name: {', '.join(options.words)}")
     print(f"{sum(caught)} of {len(caught)} mistakes were caught")
     return 0 if all(caught) else 1
 

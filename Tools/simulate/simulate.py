@@ -127,12 +127,6 @@ def with_stories(seeds: range) -> list[int]:
     return mixed
 
 
-def kept_seeds() -> list[int]:
-    """The first word of each line of kept-seeds.txt, except for comments."""
-    lines: list[str] = Path(__file__).with_name("kept-seeds.txt").read_text().splitlines()
-    return [int(line.split()[0]) for line in lines if line.strip() and not line.startswith("#")]
-
-
 def describe(binary: Path, seeds: Sequence[int]) -> list[str]:
     """The text of each seed's mix, without running it."""
     return subprocess.check_output([binary, "--describe", *map(str, seeds)], text=True).splitlines()
@@ -194,7 +188,6 @@ def main() -> int:
     parser.add_argument("--first", type=int, default=os.environ.get("MERIDIAN_SEED", "0"), help="the first seed")
     parser.add_argument("--seeds", type=int, default=os.environ.get("MERIDIAN_SEEDS", "500"), help="how many")
     parser.add_argument("--sample", action="store_true", help="run only a few seeds of each kind")
-    parser.add_argument("--kept", action="store_true", help="also run the seeds of kept-seeds.txt")
     parser.add_argument("--having", nargs="+", metavar="NAME", help="run only mixes with these features and actions")
     parser.add_argument("--mix", metavar="TEXT", help="with --replay, run this mix instead of the seed's own")
     parser.add_argument("--replay", type=int, metavar="SEED", help="print the log of one seed")
@@ -219,7 +212,7 @@ def main() -> int:
             parser.error(
                 f"no mix has all of {', '.join(options.having)}: expected names from Mix.swift and Action.swift"
             )
-    return 0 if simulate(options.binary, seeds + (kept_seeds() if options.kept else [])) else 1
+    return 0 if simulate(options.binary, seeds) else 1
 
 
 if __name__ == "__main__":

@@ -81,6 +81,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
         if step != .compact && step != .subscribe { $0.publish() }
       }
       try audit.settle()
+      witness.isForgetting = false
       try shop.jobs?.settle()
       stage.tally.note("step \(step)")
       try leaks.requireRefused()
@@ -107,7 +108,6 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   }
 
   private func open() throws {
-    mesh.history.allowsGapRecords = true
     if story.has(.sharedCredentials) { try admin.enable(in: admin.members) }
     if !story.has(.allActive) { _ = try activeRegion() }
     for region in admin.members {
@@ -151,7 +151,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       let active: RegionLife = try activeRegion()
       try audit.settle()
       // The region that keeps void output is more dangerous as a source.
-      if step == .refill, shop.bank?.hasDiverged == true {
+      if step == .refill, shop.bank?.voidOutput.isEmpty == false {
         favorite = candidates.first { $0 != active.name && $0 != favorite }
       }
       let target: RegionLife = step == .refill ? standby() : active
@@ -160,7 +160,9 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       try refill(target.name)
     case .replace:
       let target: RegionLife = try activeRegion()
-      witness.remembersSequenceIDs = false
+      witness.isForgetting = true
+      // A source behind a relay can see the deletion before it gets the order.
+      if story.has(.trimming) || story.has(.relays) { mesh.history.partlyRefilled.insert(target.name) }
       disturb()
       shop.jobs?.expectReplacement()
       try admin.refill(target.name, replacing: Witness.topic)
@@ -266,7 +268,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   private func force(losingDisks: Bool) throws {
     let (old, target): (RegionLife, RegionLife) = (try activeRegion(), standby())
     let first: Int = witness.events.count
-    (witness.isSplit, witness.remembersSequenceIDs, favorite) = (true, false, old.name)
+    (witness.isSplit, witness.isForgetting, favorite) = (true, true, old.name)
     shop.publish(2, withinMs: 250)
     shop.bank?.work(withinMs: 0)
     for other in admin.regions where other !== old {
@@ -324,7 +326,8 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   private func wipe(_ region: RegionLife) {
     shop.jobs?.series.forgetPromises()
     if region.name != admin.active { favorite = region.name }
-    witness.remembersSequenceIDs = false
+    witness.isForgetting = true
+    if story.has(.trimming) { mesh.history.partlyRefilled.insert(region.name) }
     // Without a closed start, the operator keeps the clients away.
     shop.setUnreachable(story.has(.closedStart) ? [] : [region.name])
     mesh.rebuild(region, staysEmpty: true)
@@ -345,11 +348,10 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     let stranded: [Event] = witness.events[first...].filter { $0.attempts.first != target.number }
     var lacking: Event? { stranded.first { $0.isStored(in: target) && !$0.isStored(in: third) } }
     try stage.wait(.seconds(6)) { lacking == nil }
-    // The bank's last transactions can be stranded as well.
-    guard lacking != nil || shop.bank != nil else { return }
     if try !admin.findings().contains(where: { $0.severity >= .warning }), let lacking {
       witness.report("R7, survivors", "lag says OK, although \(third.name) lacks \(lacking)")
     }
+    // Copies without a receipt, and the messages of other applications, can be stranded as well.
     try admin.refill(third.name)
     audit.noteJoined(third)
   }

@@ -38,8 +38,11 @@ final class Audit {
 
   private var unreplicated: String? {
     admin.regions.lazy.compactMap { [self] region in
-      witness.events.dropFirst(missed[region.number] ?? 0).first { $0.mustSurvive && !$0.isStored(in: region) }
-        .map { "\($0) is not stored in \(region.name)" }
+      witness.events.first {
+        $0.mustSurvive && !$0.isStored(in: region)
+          && !stage.excuse("\($0)", by: .retention, if: $0.number < missed[region.number] ?? 0)
+      }
+      .map { "\($0) is not stored in \(region.name)" }
     }.first
   }
 
@@ -47,7 +50,13 @@ final class Audit {
   func finish() throws {
     try shop.bank?.close()
     try checkLag()
-    let report: VerifyReport? = story.has(.verify) && shop.bank?.hasDiverged != true ? try admin.verify() : nil
+    var report: VerifyReport = try admin.verify()
+    let void: [Posting] = shop.bank?.voidOutput ?? []
+    report.differences.removeAll { one in
+      let named: [Posting] = void.filter { $0.topic == one.topic }
+      return stage.excuse("\(named)", by: .voidCommit, if: one.messages <= named.map(\.attempts).reduce(0, +))
+    }
+    report.conclude()
     if story.has(.automaticCompaction), !story.steps.contains(.compact) {
       let state: CompactionStatus = try admin.get(
         AdminClient.path(of: witness.topic(0)) + "/compaction", in: admin.members[0])
@@ -59,7 +68,7 @@ final class Audit {
     try shop.bank?.read(compacted: false)
     // Event time decides only within the compacted view.
     let tablesAgree: Bool = try compareTables { !story.has(.eventTime) && $0.firstEpoch > 0 }
-    if let report { check(report, tablesAgree: tablesAgree) }
+    check(report, tablesAgree: tablesAgree)
     guard story.has(.compaction) else { return }
     try shop.bank?.read(compacted: true)
     try admin.compact((0..<shop.partitions).map(witness.topic), in: admin.members)
@@ -92,7 +101,6 @@ final class Audit {
 
   /// Tables can differ if several active regions have written a key.
   private func check(_ report: VerifyReport, tablesAgree: Bool) {
-    stage.tally.note(.verify)
     let alarms: [VerifyReport.Difference] = report.differences.filter { $0.kind.verdict == .different }
     let keys: Int = alarms.count { [.missingKey, .differentValue].contains($0.kind) }
     let isExplained: Bool = !tablesAgree && keys > 0 && keys == alarms.count
@@ -130,12 +138,15 @@ final class Audit {
     if places.contains(where: { $0[0] == nil }) { stage.tally.note(.trimming) }
     for (reader, own) in zip(readers, places) {
       for (event, place) in zip(reader.log, 0...) where own[event.number] != place {
-        guard witness.remembersSequenceIDs || event.attempts.count == 1 else { continue }
+        if stage.excuse("\(event)", by: event.repeatExcuse, if: event.attempts.count > 1) { continue }
         witness.report("R1, duplicates", "\(reader.name) has \(event) twice")
       }
       // A region may have trimmed the first copy of a resent event.
       let ordered: [Event] = zip(reader.log, 0...).filter { own[$0.number] == $1 }.map(\.0)
-        .filter { !$0.isLate && ($0.attempts.count == 1 || !story.has(.trimming)) }
+        .filter {
+          !stage.excuse("\($0)", by: .lateMessage, if: $0.isLate)
+            && !stage.excuse("\($0)", by: .resend, if: $0.attempts.count > 1 && story.has(.trimming))
+        }
       for (other, theirs) in zip(readers, places) where other !== reader {
         for partition in 0..<shop.partitions {
           let shared: [Event] = ordered.filter { $0.partition == partition && theirs[$0.number] != nil }

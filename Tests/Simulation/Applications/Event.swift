@@ -22,6 +22,9 @@ final class Event: CustomStringConvertible, @unchecked Sendable {
   var copies: [Int: Set<String>] = [:]
   /// Whether a forced failover may have left it behind.
   var isLate: Bool = false
+  var repeatExcuse: Excuse?
+  /// Whether a durable subscription has got it.
+  var isConsumed: Bool = false
   /// Whether its producer or its only copy is gone.
   var mayBeLost: Bool = false
   /// Whether the application has deliberately reused a sequence ID.

@@ -55,10 +55,13 @@ final class LibraryConsumer: @unchecked Sendable {
       return "\(name) \(kind == .snapshot ? "does not reach the last message" : "cannot subscribe")"
     }
     if readsCompacted { return witness.fault(in: table).map { "\(name) \($0)" } }
-    guard kind.isDurable || !witness.story.has(.trimming) else { return nil }
+    let missesTrimmed: Bool = !kind.isDurable && witness.story.has(.trimming)
     let seen: Set<Int> = Set(log.map(\.number))
-    return witness.events.first { $0.mustSurvive && !seen.contains($0.number) }
-      .map { drops[$0.number] ?? "\(name) does not receive \($0)" }
+    return witness.events.first {
+      $0.mustSurvive && !seen.contains($0.number)
+        && !client.stage.excuse("\($0)", by: .retention, if: missesTrimmed && $0.isConsumed)
+    }
+    .map { drops[$0.number] ?? "\(name) does not receive \($0)" }
   }
 
   func grow(to count: Int) {
@@ -149,6 +152,7 @@ final class LibraryConsumer: @unchecked Sendable {
       }
       if schema != nil { client.stage.tally.note(.schemas) }
       log.append(event)
+      if kind.isDurable { event.isConsumed = true }
       if kind != .individual { part.floor = id }
     }
     guard log.count > count else { return }

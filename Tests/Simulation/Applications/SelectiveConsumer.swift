@@ -41,7 +41,7 @@ final class SelectiveConsumer: @unchecked Sendable {
     }
     kept = received
     // The last one marks the end of the next visit.
-    for id in ids.dropLast() where client.stage.dice.percent(60) {
+    for id in ids.dropLast() where client.stage.workload.percent(60) {
       kept.remove(id.stored)
       let command: AckCommand = AckCommand(consumerID: link.id, type: .individual, messageIDs: [id])
       _ = try await link.connection.request(command, timeout: .seconds(4)).get()

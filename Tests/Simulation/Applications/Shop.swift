@@ -17,8 +17,8 @@ final class Shop: @unchecked Sendable {
   /// The two are configured with different regions.
   init(regions: [String], _ mesh: TopicSimulation, _ witness: Witness, _ bank: Bank?, _ jobs: StreamJobs?) {
     (self.bank, self.jobs) = (bank, jobs)
-    let order: [String] = mesh.stage.dice.pick(regions.count, of: regions)
-    (self.witness, partitions) = (witness, witness.story.has(.partitions) ? mesh.stage.dice.number(1...2) : 1)
+    let order: [String] = mesh.stage.workload.pick(regions.count, of: regions)
+    (self.witness, partitions) = (witness, witness.story.has(.partitions) ? mesh.stage.workload.number(1...2) : 1)
     let first: LibraryClient.Library = mesh.shape.hasProxies ? .go : .java
     clients = [
       LibraryClient("\(first)", first, regions: order, mesh, witness),
@@ -40,7 +40,7 @@ final class Shop: @unchecked Sendable {
   @discardableResult
   func subscribe(_ name: String, _ kind: LibraryConsumer.Kind, readsCompacted: Bool = false) -> LibraryConsumer {
     let consumer: LibraryConsumer = LibraryConsumer(
-      name, kind, readsCompacted: readsCompacted, partitions: partitions, stage.dice.pick(clients))
+      name, kind, readsCompacted: readsCompacted, partitions: partitions, stage.workload.pick(clients))
     consumers.append(consumer)
     return consumer
   }
@@ -80,13 +80,13 @@ final class Shop: @unchecked Sendable {
 
   /// Publishes entries at random moments, without waiting.
   func publish(_ count: Int, withinMs: Int = 100) {
-    for producer in (0..<count).map({ _ in stage.dice.pick(producers) }) {
-      let size: Int = witness.story.has(.batches) ? stage.dice.pick([1, 1, 2, 3]) : 1
-      producer.client.execute(after: stage.milliseconds(0...withinMs)) { producer.publish(count: size) }
+    for producer in (0..<count).map({ _ in stage.workload.pick(producers) }) {
+      let size: Int = witness.story.has(.batches) ? stage.workload.pick([1, 1, 2, 3]) : 1
+      producer.client.execute(after: stage.workload.milliseconds(0...withinMs)) { producer.publish(count: size) }
     }
-    if let jobs, count > 1 || stage.dice.percent(30) { for _ in 0..<count { jobs.work(withinMs: withinMs) } }
+    if let jobs, count > 1 || stage.workload.percent(30) { for _ in 0..<count { jobs.work(withinMs: withinMs) } }
     // Single messages are published often, and transactions cost much more.
-    if let bank, count > 1 || stage.dice.percent(20) { bank.work(withinMs: withinMs) }
+    if let bank, count > 1 || stage.workload.percent(20) { bank.work(withinMs: withinMs) }
   }
 
   func withEachProducer(_ body: @escaping (LibraryProducer) -> Void) {
@@ -96,9 +96,9 @@ final class Shop: @unchecked Sendable {
 
   private func addProducers(to partition: Int) {
     let roles: [(name: String?, client: LibraryClient)] = [
-      ("till", clients[0]), ("shop", clients[1]), ("billing", stage.dice.pick(clients)), (nil, clients[1]),
+      ("till", clients[0]), ("shop", clients[1]), ("billing", stage.workload.pick(clients)), (nil, clients[1]),
     ]
-    for role in partition == 0 ? roles : stage.dice.pick(1, of: roles) {
+    for role in partition == 0 ? roles : stage.workload.pick(1, of: roles) {
       producers.append(
         LibraryProducer(
           "\(role.client.machine.name)-\(role.name ?? "unnamed")-\(partition).\(deployments)", name: role.name,

@@ -8,7 +8,7 @@ struct Story {
     case faults, thirdRegion, allActive, relays, quorum
     case schemas, uploadedSchemas, deduplication, partitions, batches, namespaceSubscriptions
     case compaction, automaticCompaction, eventTime, trimming, offload
-    case bandwidthLimit, backlogLimit, idleUnloading, verify, closedStart, sharedCredentials
+    case bandwidthLimit, backlogLimit, idleUnloading, closedStart, sharedCredentials
   }
 
   /// Applications publish during each step. The mesh then settles, and is checked.

@@ -27,6 +27,7 @@ struct StoryEnding {
     try audit.settle()
     try admin.failOver(to: other.name)
     shop.setUnreachable([old.name])
+    if witness.story.has(.trimming) { mesh.history.partlyRefilled.insert(old.name) }
     mesh.rebuild(old, staysEmpty: true)
     try admin.enable(in: admin.members)
     try stage.wait(.seconds(3))
@@ -71,6 +72,7 @@ struct StoryEnding {
     }
     shop.withEachProducer { $0.publish() }
     links.heal()
+    mesh.history.partlyRefilled.insert(target.name)
     try admin.refill(target.name)
     try audit.settle()
   }

@@ -15,8 +15,10 @@ final class Witness: @unchecked Sendable {
   let stage: Stage
   /// Whether the active region is cut off, so that other regions cannot know its latest schemas.
   var isSplit: Bool = false
-  /// False once deduplication may have forgotten a producer.
-  var remembersSequenceIDs: Bool
+  /// Whether a takeover or a refill is in progress, in which a region can forget its producers.
+  var isForgetting: Bool = false { didSet { if isForgetting { remembersSequenceIDs = false } } }
+  /// Whether applications may repeat the sequence IDs of earlier steps on purpose.
+  private(set) var remembersSequenceIDs: Bool
   private(set) var events: [Event] = []
   /// The first violation of each check. A story continues after one, because it can hide another.
   private(set) var violations: [(check: String, text: String)] = []
@@ -66,19 +68,27 @@ final class Witness: @unchecked Sendable {
 
   func add(partition: Int, by producer: String, schema: RecordSchema?) -> Event {
     // Keys that are written once end up in the compacted view alone.
-    let isUnique: Bool = stage.dice.percent(30)
+    let isUnique: Bool = stage.workload.percent(30)
     // The set of busy keys moves on, so that a later write does not cover up a wrong value.
-    let key: String = isUnique ? "once\(events.count)" : "k\(events.count / 8 + stage.dice.number(0...2))"
+    let key: String = isUnique ? "once\(events.count)" : "k\(events.count / 8 + stage.workload.number(0...2))"
     let event: Event = Event(
-      events.count, partition: partition, key: "\(partition)/\(key)", isDeletion: !isUnique && stage.dice.percent(20),
+      events.count, partition: partition, key: "\(partition)/\(key)",
+      isDeletion: !isUnique && stage.workload.percent(20),
       producer: producer, schema: schema, at: stage.now)
     events.append(event)
     return event
   }
 
+  /// Why a message that is sent now may be stored once for each of its attempts.
+  func repeatExcuse(in region: RegionLife) -> Excuse? {
+    !story.has(.deduplication)
+      ? .resend : isForgetting ? .forgottenSequenceID : epoch(of: region) == 0 ? .severalActiveRegions : nil
+  }
+
   func sent(_ event: Event, to region: RegionLife) {
     let epoch: Int = epochs[region.number] ?? 0
     event.attempts.append(region.number)
+    event.repeatExcuse = event.repeatExcuse ?? repeatExcuse(in: region)
     (event.firstEpoch, event.lastEpoch) = (min(event.firstEpoch, epoch), max(event.lastEpoch, epoch))
   }
 

@@ -32,7 +32,8 @@ struct RestoredBooks {
 
   /// Whether the region has got it as a whole. A refill copies each topic separately.
   private func isWhole(_ deal: Deal) -> Bool {
-    guard books.joinedAt[region.number] ?? .distantPast < deal.openedAt else { return false }
+    let isHistory: Bool = books.joinedAt[region.number] ?? .distantPast >= deal.openedAt
+    guard !books.stage.excuse(deal.name, by: .refilledHistory, if: isHistory) else { return false }
     return deal.isAtomic ? region.name != books.story.transactions?.plainPeer : deal.writers == [region.number]
   }
 

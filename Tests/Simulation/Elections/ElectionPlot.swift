@@ -130,7 +130,7 @@ struct ElectionPlot {
     brokers = steps.contains(.changeLeader) || dice.percent(30) ? 2 : 1
     comparesRegions = steps.last?.isEnding != true
     let possible: [Story.Feature] = [
-      .schemas, .deduplication, .partitions, .batches, .namespaceSubscriptions, .compaction, .verify,
+      .schemas, .deduplication, .partitions, .batches, .namespaceSubscriptions, .compaction,
     ]
     features = Set(possible.filter { _ in dice.percent(40) })
     if steps.contains(.killBesideIdleTopics) { features.formUnion([.deduplication, .idleUnloading]) }

@@ -92,7 +92,6 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   }
 
   private func open() throws {
-    mesh.history.allowsGapRecords = true
     if plot.hasWitness { try electorate.startWitness() }
     if witness.story.has(.sharedCredentials) { try admin.enable(in: admin.members) }
     let isPartitioned: Bool = witness.story.has(.partitions)
@@ -303,7 +302,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   }
 
   private func testPromise() throws {
-    (witness.isSplit, witness.remembersSequenceIDs) = (true, false)
+    (witness.isSplit, witness.isForgetting) = (true, true)
     let check: PromiseCheck = PromiseCheck(
       mesh: mesh, admin: admin, electorate: electorate, votes: votes, shop: shop, witness: witness,
       expectReceipt: expectReceipt)
@@ -428,7 +427,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
 
   /// The old region may keep messages and schemas to itself until it returns.
   private func expectTakeover() {
-    (votes.allowsMove, witness.isSplit, witness.remembersSequenceIDs) = (true, true, false)
+    (votes.allowsMove, witness.isSplit, witness.isForgetting) = (true, true, true)
   }
 
   private func expectReceipt(within limit: TimeAmount) throws {
@@ -458,8 +457,13 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     try expectReceipt(within: .seconds(30))
     try stage.run(atMost: .seconds(40)) { disagreement }
     votes.latest.map { admin.noteActive($0.holder) }
-    if witness.isSplit, votes.allowsMove { for event in witness.events[first...] { event.isLate = true } }
     try rest()
+    for event in witness.events[first...] where witness.isSplit && votes.allowsMove {
+      // A lossless election can leave only a copy without a receipt behind.
+      event.isLate =
+        plot.durability.allowsLoss ? event.firstEpoch < witness.epoch(of: active) : event.attempts.count > 1
+    }
+    witness.isForgetting = false
     (votes.allowsMove, votes.trustsClocks, witness.isSplit) = (false, true, false)
   }
 

@@ -3,6 +3,7 @@ import Bytes
 import Catalog
 import Election
 import EventLoops
+import PulsarWire
 
 /// The rules of automatic failover. It believes only the metadata stores, the bookies and the bytes that brokers send to
 /// clients.
@@ -101,18 +102,31 @@ final class VoteHistory {
     }
   }
 
-  /// Finds the receipts and messages among the frames that a broker writes to a client.
+  /// Finds the namespace's receipts and messages among the frames that a broker writes to a client.
   private func watch(_ wire: SimulatedWire) {
-    let machine: Machine = wire.machine
-    var unread: ByteBuffer = ByteBuffer()
-    wire.onWrite = { [self] bytes in
+    let (machine, foreignTopic): (Machine, String) = (wire.machine, "\(Mix.foreignTopic)")
+    var foreignIDs: Set<UInt64> = []
+    wire.other?.onWrite = decoder {
+      if $0.producer.topic == foreignTopic { foreignIDs.insert($0.producer.producerID) }
+      if $0.subscribe.topic == foreignTopic { foreignIDs.insert($0.subscribe.consumerID) }
+    }
+    wire.onWrite = decoder { [self] in
+      if $0.type == .sendReceipt, !foreignIDs.contains($0.sendReceipt.producerID) { served("a receipt", by: machine) }
+      if $0.type == .message, !foreignIDs.contains($0.message.consumerID) { served("a message", by: machine) }
+    }
+  }
+
+  private func decoder(_ receive: @escaping (ProtoBaseCommand) -> Void) -> (ByteBuffer) -> Void {
+    var unread = ByteBuffer()
+    return { [self] bytes in
       unread.writeImmutableBuffer(bytes)
       while let size = unread.getInteger(at: unread.readerIndex, as: UInt32.self), unread.readableBytes >= 4 + size {
-        // After the two sizes comes the command's first field, its type.
-        switch unread.getInteger(at: unread.readerIndex + 8, as: UInt16.self) {
-        case 0x0807: served("a receipt", by: machine)
-        case 0x0809: served("a message", by: machine)
-        default: break
+        let length = Int(unread.getInteger(at: unread.readerIndex + 4, as: UInt32.self) ?? 0)
+        do {
+          receive(
+            try ProtoBaseCommand(serializedBytes: unread.getBytes(at: unread.readerIndex + 8, length: length) ?? []))
+        } catch {
+          witness.report("frames", "\(error)")
         }
         unread.moveReaderIndex(forwardBy: 4 + Int(size))
       }

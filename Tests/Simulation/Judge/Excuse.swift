@@ -18,6 +18,8 @@ enum Excuse: String, CaseIterable {
   case refilledHistory
   case voidCommit
   case severalNamespaces
+  /// A clock has jumped past its timeout.
+  case wrongClock
 
   /// Where the manual states the rule.
   var rule: String {
@@ -29,6 +31,7 @@ enum Excuse: String, CaseIterable {
     case .refilledHistory: "docs/guides/rebuild-a-region.md#how-a-refill-works"
     case .voidCommit: "docs/concepts/transactions.md#failover"
     case .severalNamespaces: "docs/concepts/transactions.md#limits"
+    case .wrongClock: "docs/concepts/policies.md#message-time"
     }
   }
 }

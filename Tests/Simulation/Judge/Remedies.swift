@@ -70,7 +70,7 @@ final class Remedies: @unchecked Sendable {
     case .restore: return [.abandonRestore(region)]
     case .missingClients: return [.dismissClients]
     case .messageIDs where says("--message-ids shared"):
-      let topics: [TopicName] = says("refill the topic") ? workload.topics.filter { says("(\($0))") } : []
+      let topics: [TopicName] = workload.topics.filter { says("(\($0))") || says("(topic \($0))") }
       return topics.flatMap { topic in sites.standbys.map { .replace(topic.partitionedTopic, $0.name) } } + [.shareIDs]
     case .link where says("this region was restored from an older copy"): return [.rebuild(region)]
     case _ where says("Start it empty"): return sites.members.filter { says("\($0) was restored") }.map(Remedy.rebuild)

@@ -39,9 +39,10 @@ final class FeedCheck {
   /// Places in earlier listings, mostly in the latest.
   func pickBookmarks() -> [Bookmark] {
     guard !feed.isCompacted, let latest = listings.last else { return [] }
-    return [latest, stage.dice.pick(listings)].map {
+    return [latest, stage.workload.pick(listings)].map {
       Bookmark(
-        listing: $0, index: stage.dice.number((stage.dice.percent(40) ? $0.rows.count - 1 : 0)...$0.rows.count - 1))
+        listing: $0,
+        index: stage.workload.number((stage.workload.percent(40) ? $0.rows.count - 1 : 0)...$0.rows.count - 1))
     }
   }
 

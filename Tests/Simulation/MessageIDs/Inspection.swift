@@ -23,7 +23,7 @@ struct Inspection {
       report("kept IDs", check.changedID(in: now), check.feed, now)
       report("end IDs", check.lostEnd(in: now), check.feed, now)
       for bookmark in bookmarks(check) {
-        let start: (way: RowReader.Way, id: MessageID) = stage.dice.pick(bookmark.starts)
+        let start: (way: RowReader.Way, id: MessageID) = stage.workload.pick(bookmark.starts)
         resumed.append(
           (check, .init(bookmark: bookmark, reader: RowReader(check.feed, start.way, start.id, client)), now))
       }
@@ -33,7 +33,8 @@ struct Inspection {
     for (check, resumption, now) in resumed { try judge(resumption, check, now) }
     let readers: [RowReader] = resumed.map(\.resumption.reader)
     for reader in readers { reader.close() }
-    if let check = stage.dice.pick(1, of: checks.filter { !$0.feed.isCompacted }).first, let now = listings[check.feed]
+    if let check = stage.workload.pick(1, of: checks.filter { !$0.feed.isCompacted }).first,
+      let now = listings[check.feed]
     {
       try checkLedgers(check, now)
     }

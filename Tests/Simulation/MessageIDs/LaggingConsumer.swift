@@ -75,7 +75,7 @@ final class LaggingConsumer: @unchecked Sendable {
   private func take(_ rows: [Row], _ link: Attachment) {
     guard let last = rows.last else { return }
     appetite = 0
-    if !isCumulative, !last.isChunk, client.stage.dice.percent(20) {
+    if !isCumulative, !last.isChunk, client.stage.workload.percent(20) {
       note("puts back", rows, link)
       var command = ProtoCommandRedeliverUnacknowledgedMessages()
       (command.consumerID, command.messageIds) = (link.id, [last.id.entry.data.proto])

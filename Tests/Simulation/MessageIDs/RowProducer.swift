@@ -35,7 +35,7 @@ final class RowProducer: @unchecked Sendable {
     (metadata.replicateTo, metadata.partitionKey) = (only, "\(count)")
     // The check of a restored table takes each chunk for a value.
     let hasChunks: Bool = client.witness.story.series?.hasBackups == false
-    switch only.isEmpty ? client.stage.dice.number(0...(hasChunks ? 3 : 2)) : 0 {
+    switch only.isEmpty ? client.stage.workload.number(0...(hasChunks ? 3 : 2)) : 0 {
     case 0, 1: enqueue(["row \(count)"], metadata, ByteBuffer(string: "row \(count)"))
     case 2:
       let names: [String] = (0..<3).map { "row \(count).\($0)" }
@@ -83,7 +83,7 @@ final class RowProducer: @unchecked Sendable {
         client.stage.note("IDS \(link.region.name) acknowledges \(entry.names) on \(topic.localName)")
         if entry.metadata.chunkID == nil, entry.metadata.replicateTo.isEmpty { acknowledged += entry.names }
         // A failover should be able to separate the chunks of a message.
-        if entry.metadata.chunkID == 0 { try await pause(for: client.stage.milliseconds(0...400)) }
+        if entry.metadata.chunkID == 0 { try await pause(for: client.stage.workload.milliseconds(0...400)) }
       }
       guard !isSent, link.isOpen, let next = pending.first else { continue }
       send(next, link)

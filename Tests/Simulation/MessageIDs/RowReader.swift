@@ -42,7 +42,7 @@ final class RowReader: @unchecked Sendable {
 
   init(_ feed: Feed, _ way: Way, _ start: MessageID, _ client: LibraryClient) {
     (self.feed, self.way, self.start, self.client) = (feed, way, start, client)
-    name = "\(way)-\(client.stage.dice.number(0...999_999_999))"
+    name = "\(way)-\(client.stage.workload.number(0...999_999_999))"
     client.persist { [self] in
       do { try await run() } catch {
         lastError = "\(error)"

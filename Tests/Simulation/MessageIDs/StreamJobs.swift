@@ -26,7 +26,7 @@ final class StreamJobs: @unchecked Sendable {
   init?(_ mesh: TopicSimulation, _ witness: Witness, _ admin: StoryOperator) {
     guard let plot = witness.story.series else { return nil }
     (self.mesh, self.witness, self.admin, self.plot) = (mesh, witness, admin, plot)
-    client = LibraryClient("jobs", .java, regions: mesh.stage.dice.pick(3, of: admin.members), mesh, witness)
+    client = LibraryClient("jobs", .java, regions: mesh.stage.workload.pick(3, of: admin.members), mesh, witness)
     series = SeriesHistory(mesh, witness, plot)
     admin.onPlan = series.notePlan
     if plot.start == .beforeMessages { admin.messageIDs = .shared }
@@ -66,10 +66,10 @@ final class StreamJobs: @unchecked Sendable {
 
   /// Schedules a message, and lets the consumers fall further behind.
   func work(withinMs: Int) {
-    client.execute(after: stage.milliseconds(0...withinMs)) { [self] in
+    client.execute(after: stage.workload.milliseconds(0...withinMs)) { [self] in
       producer?.publish()
-      for consumer in consumers where stage.dice.percent(70) {
-        stage.after(stage.milliseconds(0...10)) { consumer.work() }
+      for consumer in consumers where stage.workload.percent(70) {
+        stage.after(stage.workload.milliseconds(0...10)) { consumer.work() }
       }
     }
   }
@@ -79,7 +79,7 @@ final class StreamJobs: @unchecked Sendable {
     try stage.run(atMost: .seconds(40)) { producer?.isIdle == false ? "a row gets no receipt" : nil }
     let rows: [Row] = try inspect(active)
     try witness.expect([("IDs, follower", { self.unfollowed(of: rows) })])
-    if catchesUp || stage.dice.percent(25) { try catchUp(with: rows) }
+    if catchesUp || stage.workload.percent(25) { try catchUp(with: rows) }
     try series.askStatus(admin)
   }
 
@@ -109,7 +109,7 @@ final class StreamJobs: @unchecked Sendable {
     // Its IDs may have been raised, so no series vouches for them.
     let listing = Listing(rows: rows, region: "the follower", home: NamespaceHome(), atMs: stage.nowMs)
     return check.pickBookmarks()
-      + stage.dice.pick(2, of: Array(followed..<rows.count)).map { Bookmark(listing: listing, index: $0) }
+      + stage.workload.pick(2, of: Array(followed..<rows.count)).map { Bookmark(listing: listing, index: $0) }
   }
 
   private func unfollowed(of rows: [Row]) -> String? {
@@ -160,15 +160,15 @@ final class StreamJobs: @unchecked Sendable {
       try stage.wait(.seconds(3))
     case .newTopic: try fill(Self.topic("new"))
     case .localMessage:
-      producer?.publish(only: [stage.dice.pick(admin.members)])
-      if stage.dice.percent(70) { producer?.publish() }
+      producer?.publish(only: [stage.workload.pick(admin.members)])
+      if stage.workload.percent(70) { producer?.publish() }
     case .localSubscription:
       try admin.send("PUT", AdminClient.path(of: Self.quiet) + "/subscription/local", in: active.name)
     case .restoredStandby: try restoreStandby()
     case .release:
       try admin.release()
-      try inspect(stage.dice.pick(admin.regions))
-      try admin.failOver(to: stage.dice.pick(admin.members))
+      try inspect(stage.workload.pick(admin.regions))
+      try admin.failOver(to: stage.workload.pick(admin.members))
     case .optOut:
       admin.messageIDs = .local
       try admin.failOver(to: active.name)
@@ -181,7 +181,7 @@ final class StreamJobs: @unchecked Sendable {
   }
 
   private func restoreStandby() throws {
-    let backup = try RegionBackup(stage.dice.pick(admin.regions.filter { $0 !== active }))
+    let backup = try RegionBackup(stage.workload.pick(admin.regions.filter { $0 !== active }))
     for _ in 0..<3 { work(withinMs: 1000) }
     try stage.wait(.seconds(3))
     try backup.restore {}

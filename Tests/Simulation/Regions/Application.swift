@@ -18,7 +18,7 @@ final class Application: @unchecked Sendable {
       for kind in region.shape.topics {
         machine.persist { try await self.openProducer(kind, client) }
         let type: SubscriptionType =
-          region.shape.scenario == nil ? stage.dice.pick([.exclusive, .failover, .shared, .keyShared]) : .exclusive
+          region.shape.scenario == nil ? stage.workload.pick([.exclusive, .failover, .shared, .keyShared]) : .exclusive
         for _ in 0..<(type == .exclusive ? 1 : 2) { machine.persist { try await self.consume(kind, type, client) } }
       }
     }
@@ -74,7 +74,7 @@ final class Application: @unchecked Sendable {
   private func openProducer(_ kind: MeshShape.Kind, _ client: PulsarClient) async throws {
     var configuration = ProducerConfiguration()
     configuration.sendTimeout = nil
-    configuration.batchingEnabled = stage.dice.percent(50)
+    configuration.batchingEnabled = stage.workload.percent(50)
     producers[kind] = try await client.producer(topic: kind.topic, configuration: configuration)
   }
 
@@ -82,15 +82,15 @@ final class Application: @unchecked Sendable {
     var configuration = ConsumerConfiguration()
     configuration.subscriptionType = type
     configuration.initialPosition = .earliest
-    configuration.receiverQueueSize = stage.dice.pick([2, 1000])
-    configuration.negativeAcknowledgementDelay = stage.milliseconds(100...1500)
-    let isCumulative = type == .exclusive && stage.dice.percent(50)
+    configuration.receiverQueueSize = stage.workload.pick([2, 1000])
+    configuration.negativeAcknowledgementDelay = stage.workload.milliseconds(100...1500)
+    let isCumulative = type == .exclusive && stage.workload.percent(50)
     let consumer = try await client.consumer(
       topic: kind.topic, subscription: Self.subscription, configuration: configuration)
     for try await message in consumer.messages {
       guard let record = region.history.delivered(message, of: kind, in: region) else { return }
       // Holes in the cursor: what is put back has to come again.
-      if type == .shared, record.putBack.insert(region.number).inserted, stage.dice.percent(30) {
+      if type == .shared, record.putBack.insert(region.number).inserted, stage.workload.percent(30) {
         consumer.negativeAcknowledge(message)
         continue
       }

@@ -14,6 +14,8 @@ final class FailoverHistory {
     var origin: RegionLife?
     var isAcknowledged: Bool = false
     var isConsumed: Bool = false
+    /// Why a resend may have stored it again.
+    var repeatExcuse: Excuse?
     /// The bookies that it has reached, by region.
     var copies: [String: Set<String>] = [:]
 

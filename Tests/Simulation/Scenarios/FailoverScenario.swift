@@ -100,9 +100,7 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
       var seen: Set<Int> = []
       while history.orders.contains(where: { $0.mustSurvive && !seen.contains($0.number) }) {
         let order = history.order(in: try await reader.next())
-        // A message that seems older than its producer's ticket may be another producer's, so a resend is stored.
-        let mayRepeat: Bool = wereAllActive || mesh.regions.contains { $0.hasClockGoneBack }
-        if !seen.insert(order.number).inserted, history.isOrderly, !mayRepeat {
+        if !seen.insert(order.number).inserted, !stage.excuse("\(order)", by: order.repeatExcuse) {
           stage.fail("R1: \(order) is stored twice after planned failovers")
         }
       }
@@ -250,7 +248,11 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
     stage.note("\(order) is published")
     let isTaken = producer.enqueue(Message(order.payload)) { [self] result in
       switch result {
-      case .success(let id): history.acknowledged(order, at: id)
+      case .success(let id):
+        // A message that seems older than its producer's ticket may be another producer's, so a resend is stored.
+        let mayBeForgotten: Bool = !history.isOrderly || mesh.regions.contains(where: \.hasClockGoneBack)
+        order.repeatExcuse = wereAllActive ? .severalActiveRegions : mayBeForgotten ? .forgottenSequenceID : nil
+        history.acknowledged(order, at: id)
       case .failure(let error): stage.fail("A producer without a time limit gave up \(order): \(error)")
       }
     }
@@ -270,7 +272,8 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
       for try await message in consumer.messages {
         let order = history.order(in: message)
         stage.note("\(order) is delivered as \(message.id)")
-        if !order.isConsumed, message.id < highest, history.isOrderly {
+        if !order.isConsumed, message.id < highest, !stage.excuse("\(order)", by: .lateMessage, if: !history.isOrderly)
+        {
           stage.fail("R11: Pulsar's clients would drop \(order), because its ID \(message.id) is below \(highest)")
         }
         (order.isConsumed, highest) = (true, max(highest, message.id))

@@ -41,7 +41,7 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
   func recover() throws {
     try stage.run(atMost: .seconds(60)) { visiting ?? mesh.history.unstored }
     // A clock that was set back postpones unloading.
-    if !mesh.history.lives.contains(where: \.hadWrongClock) {
+    if !mesh.history.lives.contains(where: \.hasClockGoneBack) {
       try waitForRest()
       if mesh.regions[0].shape.relay == nil, loaded == nil, stage.dice.percent(25) {
         try sitOutAnOutage()

@@ -45,7 +45,7 @@ final class Bank: @unchecked Sendable {
     let books: Books = Books(mesh, witness, admin)
     (self.mesh, self.witness, self.admin, self.plot) = (mesh, witness, admin, plot)
     (self.books, lookout) = (books, Lookout(books))
-    let order: [String] = mesh.stage.dice.pick(3, of: admin.members.filter { $0 != plot.plainPeer })
+    let order: [String] = mesh.stage.workload.pick(3, of: admin.members.filter { $0 != plot.plainPeer })
     func clerk(_ name: String, _ regions: [String]) -> Clerk {
       Clerk(LibraryClient(name, .java, regions: regions, mesh, witness), books)
     }
@@ -58,14 +58,14 @@ final class Bank: @unchecked Sendable {
   private static func topic(_ name: String) -> TopicName { try! TopicName("\(Witness.topic)-\(name)") }
 
   private var stage: Stage { mesh.stage }
-  private var dice: Dice { stage.dice }
+  private var dice: Dice { stage.workload }
   private var clerks: [Clerk] { tellers + workers + flink }
   /// Where the pipeline runs, or last ran.
   private var active: RegionLife { admin.region(admin.active ?? lastActive ?? workers[0].client.regions[0]) }
 
   var clients: [LibraryClient] { clerks.map(\.client) }
-  /// Whether a region keeps void output, so that `verify` rightly finds a difference.
-  var hasDiverged: Bool { Reckoning(books: books, regions: admin.regions, active: active).hasDiverged }
+  /// What `verify` rightly reports as a difference.
+  var voidOutput: [Posting] { Reckoning(books: books, regions: admin.regions, active: active).voidOutput }
 
   func open() throws {
     // A read can take records with the messages.
@@ -98,15 +98,15 @@ final class Bank: @unchecked Sendable {
   func work(withinMs: Int) {
     guard isOpen else { return }
     let (teller, feeder, size): (Clerk, Clerk, Int) = (dice.pick(tellers), workers[0], dice.pick([1, 1, 2, 3]))
-    teller.assign(after: stage.milliseconds(0...withinMs)) { await teller.transfer() }
-    feeder.assign(after: stage.milliseconds(0...withinMs)) { await feeder.sendPlain(size, to: Self.inputs) }
+    teller.assign(after: stage.workload.milliseconds(0...withinMs)) { await teller.transfer() }
+    feeder.assign(after: stage.workload.milliseconds(0...withinMs)) { await feeder.sendPlain(size, to: Self.inputs) }
   }
 
   /// Writes a checkpoint, and leaves it open until ``commitCheckpoint()`` or `limit`.
   func writeCheckpoint(holdingAtMost limit: TimeAmount) throws {
     guard checkpoint == nil else { return }
     // While all regions are active, it holds back the replication that a failover waits for.
-    let hold: TimeAmount = admin.active == nil || dice.percent(25) ? stage.milliseconds(0...1500) : limit
+    let hold: TimeAmount = admin.active == nil || dice.percent(25) ? stage.workload.milliseconds(0...1500) : limit
     holdsCheckpoint = true
     flink[0].assign(isRequired: true) { [self] in
       let deal: Deal = await flink[0].transact("checkpoint", ending: nil) { deal in
@@ -125,7 +125,7 @@ final class Bank: @unchecked Sendable {
   /// Adds to the open checkpoint after a planned failover, as Flink does without noticing it.
   func continueCheckpoint() throws {
     books.noteFailovers()
-    guard let deal = checkpoint, deal.isAtomic, deal.metFailover, !deal.metForcedFailover, !books.hadWrongClock else {
+    guard let deal = checkpoint, deal.isAtomic, deal.metFailover, !deal.metForcedFailover else {
       return
     }
     // Its time limit must not commit it meanwhile.
@@ -204,7 +204,7 @@ final class Bank: @unchecked Sendable {
     let reckoning: Reckoning = Reckoning(books: books, regions: regions, active: active)
     var nextLoad: NIODeadline = stage.now + .seconds(2)
     func unfinished() -> String? {
-      if books.hadWrongClock { for clerk in clerks { clerk.abortAbandoned() } }
+      if books.clockErrorMs > 0 { for clerk in clerks { clerk.abortAbandoned() } }
       if stage.now >= nextLoad {
         nextLoad = stage.now + .seconds(2)
         lookout.load(in: regions)
@@ -298,9 +298,13 @@ final class Bank: @unchecked Sendable {
         guard let read = results.withLockedValue({ $0["\(region.name) \(topic)"] }) else {
           return witness.report("R18, readers", "\(reader) does not reach the last message")
         }
-        guard !witness.story.has(.trimming) || books.joinedAt[region.number] == nil,
+        let joinedAt: NIODeadline = books.joinedAt[region.number] ?? .distantPast
+        guard
           let lacking = books.postings.first(where: {
-            $0.topic == topic && $0.isShown(in: region) && !read.contains($0.number) && !mayBeTrimmed($0)
+            $0.topic == topic && $0.isShown(in: region) && !read.contains($0.number)
+              && !stage.excuse(
+                "\($0)", by: .retention,
+                if: mayBeTrimmed($0) || witness.story.has(.trimming) && $0.createdAt <= joinedAt)
           })
         else { continue }
         witness.report("R18, readers", "\(reader) lacks \(lacking) of \(lacking.deal?.description ?? "no transaction")")

@@ -25,7 +25,7 @@ final class Books: @unchecked Sendable {
   /// Whether a forced failover may void a confirmed commit.
   var allowsLoss: Bool { story.allowsLoss }
   /// A clock that has jumped can end a transaction at once, or an hour late.
-  var hadWrongClock: Bool { history.lives.contains(where: \.hadWrongClock) }
+  var clockErrorMs: Int64 { history.lives.map(\.clockErrorMs).reduce(0, +) }
 
   func note(_ deal: Deal, _ text: String) { stage.note("TXN \(deal.name): \(text)") }
 

@@ -19,7 +19,7 @@ final class Clerk: @unchecked Sendable {
     (self.client, self.books, coordinators) = (client, books, LibraryCoordinators(client, books))
   }
 
-  private var dice: Dice { books.stage.dice }
+  private var dice: Dice { books.stage.workload }
 
   var isIdle: Bool { jobs.isEmpty && scheduled == 0 }
 

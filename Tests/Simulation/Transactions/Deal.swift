@@ -68,6 +68,7 @@ final class Posting: CustomStringConvertible, @unchecked Sendable {
   let createdAt: NIODeadline
   /// How often it was sent.
   var attempts: Int = 0
+  var repeatExcuse: Excuse?
   /// Who gave the receipt. That of a duplicate has no position.
   var receipt: (region: RegionLife, position: Position?)?
   // By the number of a region's life:

@@ -154,7 +154,8 @@ final class Lookout: @unchecked Sendable {
   private func checkExpiry(of log: TopicLog, in region: RegionLife) {
     guard let cursor = log.cursors[Bank.archive], let deal = books.deals.last(where: \.isHeld),
       let receipt = deal.postings.first?.receipt, receipt.region === region, let position = receipt.position,
-      cursor.markDelete >= position, !books.witness.isSplit, !deal.metForcedFailover, !books.hadWrongClock
+      cursor.markDelete >= position, !books.witness.isSplit, !deal.metForcedFailover,
+      !books.stage.excuse(deal.name, by: .wrongClock, if: books.clockErrorMs >= 10_000)
     else { return }
     books.witness.report("R18, expiry", "a subscription in \(region.name) has passed \(position) of the open \(deal)")
   }

@@ -19,7 +19,7 @@ final class PipelineStage: @unchecked Sendable {
 
   init(from input: TopicName, to output: TopicName, _ clerk: Clerk, _ books: Books) {
     (self.clerk, self.books, self.output) = (clerk, books, output)
-    kind = books.stage.dice.pick(Acknowledgement.allCases)
+    kind = books.stage.workload.pick(Acknowledgement.allCases)
     consumer = PostingConsumer(Bank.subscription, of: input, isShared: kind != .cumulative, clerk.client, books)
     clerk.client.persist { [self] in
       while true { await process(try await consumer.receive()) }
@@ -46,7 +46,7 @@ final class PipelineStage: @unchecked Sendable {
 
   /// Returns false if the application must ask for redelivery.
   private func transform(_ inputs: [Posting], _ id: MessageIDData) async -> Bool {
-    let dice: Dice = books.stage.dice
+    let dice: Dice = books.stage.workload
     // The next cumulative acknowledgement would cover the input of an abandoned transaction.
     let mishaps: [Deal.Ending] = kind == .cumulative ? [.abort] : [.abort, .abort, .abandon]
     let (ending, acknowledgesFirst): (Deal.Ending, Bool) = (

@@ -59,6 +59,7 @@ final class PostingProducer: @unchecked Sendable {
   {
     for posting in postings {
       posting.attempts += 1
+      posting.repeatExcuse = posting.repeatExcuse ?? books.witness.repeatExcuse(in: link.region)
       posting.targets.insert(link.region.number)
     }
     link.connection.write(frame(postings, ids, producer: link.id))

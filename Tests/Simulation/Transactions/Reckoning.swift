@@ -19,9 +19,10 @@ struct Reckoning {
 
   private var commits: [Deal] { books.deals.filter { $0.ending == .commit } }
 
-  /// Whether the regions are no longer meant to be equal, because one keeps void output.
-  var hasDiverged: Bool {
-    commits.contains { deal in isExposed(deal) && Set(regions.map { isShown(deal, in: $0) }).count > 1 }
+  /// The output of void transactions that a region keeps.
+  var voidOutput: [Posting] {
+    commits.filter { deal in Set(regions.map { isShown(deal, in: $0) }).count > 1 && isExposed(deal) }.flatMap(
+      \.postings)
   }
 
   /// Counts what only the final state can tell.
@@ -36,7 +37,9 @@ struct Reckoning {
 
   // MARK: Exceptions
 
-  private func isExposed(_ deal: Deal) -> Bool { deal.metForcedFailover && books.allowsLoss }
+  private func isExposed(_ deal: Deal) -> Bool {
+    books.stage.excuse(deal.name, by: .voidCommit, if: deal.metForcedFailover && books.allowsLoss)
+  }
 
   /// Whether the region may show a transaction that the target of a failover has made void: it wrote it, or was refilled
   /// from the region that did, or the takeover may have missed it.
@@ -51,7 +54,9 @@ struct Reckoning {
     !books.story.has(.trimming) || books.joinedAt[region.number] ?? .distantPast < time
   }
 
-  private func copies(of posting: Posting) -> Int { books.witness.remembersSequenceIDs ? 1 : posting.attempts }
+  private func copies(of posting: Posting) -> Int {
+    books.stage.excuse("\(posting)", by: posting.repeatExcuse, if: posting.attempts > 1) ? posting.attempts : 1
+  }
 
   private func mustSurvive(_ posting: Posting) -> Bool {
     guard let writer = posting.receipt?.region else { return false }
@@ -66,9 +71,10 @@ struct Reckoning {
 
   private func torn() -> String? {
     for deal in commits {
-      for region in regions where knows(region, since: deal.openedAt) {
+      for region in regions {
         guard let shown = deal.postings.first(where: { $0.isShown(in: region) }),
-          let lacking = deal.postings.first(where: { !$0.isShown(in: region) })
+          let lacking = deal.postings.first(where: { !$0.isShown(in: region) }),
+          !books.stage.excuse("\(lacking)", by: .retention, if: !knows(region, since: deal.openedAt))
         else { continue }
         return "\(region.name) shows \(shown) and not \(lacking) of \(deal)"
       }
@@ -105,7 +111,6 @@ struct Reckoning {
     let election: ElectionPlot? = books.story.election
     let isAlwaysAdopted: Bool =
       election.map { $0.durability == .synchronous && !$0.steps.contains(.storm) } ?? books.story.has(.quorum)
-    guard !books.hadWrongClock else { return nil }
     return commits.first { $0.isPrepared && $0.answer == .aborted && (isAlwaysAdopted || !$0.metForcedFailover) }
       .map { "the commit of \($0) fails" }
   }

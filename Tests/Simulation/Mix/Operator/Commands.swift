@@ -118,7 +118,8 @@ final class Commands: @unchecked Sendable {
       (operation.serviceURLs, operation.messageIDs) = ([shape.publicURL(of: target)], sharesIDs ? .shared : nil)
       let plan: FailoverPlan = try await operation.plan()
       if let problem = plan.findings.first(where: { $0.severity == .critical }) { throw Violation("\(problem.lines)") }
-      _ = try await operation.run(plan) { self.stage.note("OPERATOR: \($0.lines)") }
+      let result: FailoverResult = try await operation.run(plan) { self.stage.note("OPERATOR: \($0.lines)") }
+      stage.note("OPERATOR: \(result.lines)")
     }
   }
 
