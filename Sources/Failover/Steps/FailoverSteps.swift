@@ -183,7 +183,9 @@ struct FailoverSteps: Sendable {
   private mutating func cancel() -> FailoverStepAction {
     let (base, options): (NamespaceHome, FailoverCoordinator.Options) = (home, course.options)
     var next: NamespaceHome = base.cancelling().choosing(options.messageIDs)
-    if options.messageIDs != nil, next.series == nil { next = next.noting(ids.reason) }
+    if options.messageIDs != nil, next.series == nil || next.sharedIDs?.setback != nil {
+      next = next.noting(ids.reason)
+    }
     next = options.address.map(next.changingAddress) ?? next
     guard course.isInPlace else { return .conclude(next) }
     home = next
