@@ -45,8 +45,10 @@ public struct NamespacePolicies: Codable, Hashable, Sendable {
   /// Reads the keys that the table knows.
   public init(from decoder: any Decoder) throws {
     let container = try decoder.container(keyedBy: PolicyRecord.Key.self)
+    // Most keys are absent, which the container is slow to find out.
+    let present: Set<String> = Set(container.allKeys.map(\.stringValue))
     func read<Field: PolicyDeclaration>(_ field: Field, into policies: inout Self) throws {
-      guard let key = field.facts.namespace?.key,
+      guard let key = field.facts.namespace?.key, present.contains(key),
         let stored = try container.decodeIfPresent(Field.Stored.self, forKey: .init(stringValue: key))
       else { return }
       policies[stored: field] = stored

@@ -271,7 +271,7 @@ public final class PolicyStore: Sendable {
     state.withLockedValue { $0.namespaces.present }
   }
 
-  func allTopicPolicies() -> [(key: TopicName, value: TopicPolicyRecord)] {
+  package func allTopicPolicies() -> [(key: TopicName, value: TopicPolicyRecord)] {
     state.withLockedValue { $0.topicPolicies.present }
   }
 
@@ -318,8 +318,9 @@ public final class PolicyStore: Sendable {
   package func read<Value: Codable>(_ key: PolicyKey, _ type: Value.Type) async throws -> Value? {
     do {
       guard let record = try await metadata.get(key.path) else { return nil }
-      absorb(record)
-      return try decoded(Value.self, from: record)
+      let value: Value = try decoded(Value.self, from: record)
+      absorb(record, as: value as? NamespacePolicies)
+      return value
     } catch let error as MetadataError {
       throw PolicyError(.internalError, error.description)
     }
@@ -397,7 +398,7 @@ public final class PolicyStore: Sendable {
     return true
   }
 
-  private func absorb(_ record: MetadataRecord) {
+  private func absorb(_ record: MetadataRecord, as decoded: NamespacePolicies? = nil) {
     guard let key = PolicyKey(path: record.key) else { return }
     do {
       func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
@@ -417,7 +418,7 @@ public final class PolicyStore: Sendable {
         let value = try decode(EnforcedResidency.self)
         publish(key) { $0.residencyRules.apply(tenant, value, version: record.version) }
       case .namespace(let name):
-        let value = try decode(NamespacePolicies.self)
+        let value = try decoded ?? decode(NamespacePolicies.self)
         publish(key) { $0.namespaces.apply(name, value, version: record.version) }
       case .topicPolicies(let name):
         let stored: TopicPolicyRecord = try decode(TopicPolicyRecord.self)
