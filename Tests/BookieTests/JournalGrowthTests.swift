@@ -18,7 +18,7 @@ struct JournalGrowthTests {
     let seen = try StorageEnvironment.real.files.open(file.path, .read)
     let first = try seen.size()
     #expect(first - JournalFormat.headerSize == 524_288)
-    while file.offset < first {
+    while file.offset < first - JournalFormat.alignment {
       try file.reserve(4096)
       try file.sync(4096)
     }
@@ -30,7 +30,7 @@ struct JournalGrowthTests {
   /// One journal whose file is full of records, the last of which was just answered.
   private func filled() throws -> (rig: StorageRig, size: () -> Int) {
     let rig = try StorageRig { $0.journalDirectories = ["/j"] }
-    for entry in 0..<4 { #expect(rig.addNow(1, Int64(entry)) == .ok) }
+    for entry in 0..<3 { #expect(rig.addNow(1, Int64(entry)) == .ok) }
     return (rig, { rig.disk.bytes("/j/" + JournalFormat.fileName(first: 1)).count - JournalFormat.headerSize })
   }
 

@@ -14,7 +14,7 @@ import Testing
         "slow bookies", "lost sectors", "torn writes", "lost names", "flipped bits in entry logs",
         "flipped bits in journals", "flipped bits in last records of journals", "flipped bits in marks and cookies",
         "writes to a full disk", "failed reads",
-        "wiped bookies",
+        "wiped bookies", "shortened journals", "forgetful disks",
         "disks that were mixed up",
         "bookies that refuse to start", "leases that ended early", "lost metadata answers", "truncated listings",
         "jumps of a clock", "starts into limbo", "bookies that left limbo", "ensemble changes",
@@ -27,6 +27,7 @@ import Testing
       ] + RegionRules.Rule.allCases.map { "checks of '\($0.rawValue)'" }
     ) { seed, tally in
       try RegionSimulation(seed: seed, tally: tally).run()
+      try RegionSimulation(seed: seed, tally: tally).runWithForgetfulDisk()
     }
   }
 

@@ -72,6 +72,9 @@ struct JournalFile {
       if !replaces { try? files.rename(path, to: prepared) }
       throw error
     }
+    guard allocated > offset else { return }
+    // The file has begun, and the mark only helps to notice its loss.
+    try? NewestFileMark(firstSequence: firstSequence, logID: logID).write(in: directory, files)
   }
 
   /// Whether the file was written by this version of the format.
@@ -86,14 +89,15 @@ struct JournalFile {
     offset == JournalFormat.headerSize || offset + size <= limit
   }
 
-  /// Whether a record of `size` bytes would have to wait for the file to grow.
-  func lacksRoom(for size: Int) -> Bool { offset + size > allocated }
+  /// Whether a record of `size` bytes would have to wait for the file to grow. A block always remains after the last record,
+  /// so that a file without one is known to have been cut.
+  func lacksRoom(for size: Int) -> Bool { offset + size >= allocated }
 
   /// Makes sure that there is space for a record of `size` bytes. Nothing is lost if there is not.
   mutating func reserve(_ size: Int) throws(BookieError) {
     guard lacksRoom(for: size) else { return }
     let step = min(max(Self.recordsAhead * size, growth.lowerBound), growth.upperBound)
-    let goal = max(offset + size, allocated + JournalFormat.aligned(step))
+    let goal = max(offset + size + JournalFormat.alignment, allocated + JournalFormat.aligned(step))
     guard size >= Self.largeRecord, file.allocate(allocated..<goal) else { return try extend(to: goal) }
     allocated = goal
     try file.syncAll()
@@ -112,9 +116,16 @@ struct JournalFile {
   }
 
   private mutating func extend(to goal: Int) throws(BookieError) {
+    let before: Int = allocated
     while allocated < goal {
       let count = min(Self.zeros.count, goal - allocated)
-      try file.write(UnsafeRawBufferPointer(rebasing: Self.zeros[0..<count]), at: allocated)
+      do throws(BookieError) {
+        try file.write(UnsafeRawBufferPointer(rebasing: Self.zeros[0..<count]), at: allocated)
+      } catch {
+        // Smaller records will use what was added.
+        if allocated > before { try file.syncAll() }
+        throw error
+      }
       allocated += count
     }
     try file.syncAll()

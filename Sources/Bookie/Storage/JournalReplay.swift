@@ -37,8 +37,9 @@ struct JournalReplay {
     damaged: () -> Void, _ visit: (_ payload: ByteBuffer, _ sequence: UInt64) throws(BookieError) -> Void
   ) throws(BookieError) -> Outcome {
     var outcome = Outcome(lastSequence: mark.sequence)
-    outcome.files = try environment.files.list(directory).compactMap { JournalFormat.firstSequence(fileName: $0) }
-    var pass = Pass(expected: mark.sequence + 1)
+    let names: [String] = try environment.files.list(directory)
+    outcome.files = names.compactMap { JournalFormat.firstSequence(fileName: $0) }
+    var pass = Pass(expected: mark.sequence + 1, newest: NewestFileMark.all(among: names))
     for (position, first) in outcome.files.enumerated() {
       if position + 1 < outcome.files.count && outcome.files[position + 1] <= mark.sequence + 1 { continue }
       let path = directory + "/" + JournalFormat.fileName(first: first)
@@ -46,8 +47,15 @@ struct JournalReplay {
       pass.expected = max(pass.expected, first)
       try scan(path, first: first, &pass, damaged, visit)
     }
-    // From the first record on there always is a file.
-    if outcome.files.isEmpty && mark.sequence > 0 { lost(&pass, directory, "the journal files are missing", damaged) }
+    if let newest = pass.newest.map(\.firstSequence).max(), newest > outcome.files.last ?? 0 {
+      pass.expected = max(pass.expected, newest)
+      lost(
+        &pass, directory,
+        outcome.files.isEmpty ? "the journal files are missing" : "the newest journal file is missing", damaged)
+    } else if outcome.files.isEmpty && mark.sequence > 0 {
+      // From the first record on there always is a file.
+      lost(&pass, directory, "the journal files are missing", damaged)
+    }
     outcome.records = pass.records
     outcome.isDamaged = pass.isDamaged
     outcome.lastSequence = max(outcome.lastSequence, pass.expected - 1)
@@ -57,6 +65,7 @@ struct JournalReplay {
   /// What is known on the way through the files.
   private struct Pass {
     var expected: UInt64
+    let newest: [NewestFileMark]
     var records = 0
     var isDamaged = false
   }
@@ -96,6 +105,11 @@ struct JournalReplay {
           &pass, path, "checksum mismatch in the last record (offset \(offset)), although it was fully written", damaged
         )
       case .end(let offset):
+        if offset + JournalFormat.alignment > size, !pass.isDamaged,
+          pass.newest.contains(.init(firstSequence: first, logID: header.logID))
+        {
+          lost(&pass, path, "the file was cut off at offset \(size)", damaged)
+        }
         logger.debug("reached the end of the journal file", metadata: ["path": "\(path)", "offset": "\(offset)"])
         // The last record may have been written and never synced. From now on it counts.
         return try file.sync()

@@ -8,6 +8,8 @@ import Queues
 /// entry with fencing reads, write every entry found to its whole write set again, stop at the first entry that provably
 /// was never acknowledged, close (by compare-and-set). Whatever is not known stops the recovery without closing: several
 /// recoveries may run at once or one after the other, and the metadata decides which one counts.
+///
+/// A disk can forget its newest writes, so a proof of absence waits briefly for the other replicas.
 struct LedgerRecovery {
   enum Action: Equatable {
     /// Write this over the version of the metadata that the recovery started from (or last wrote).
@@ -58,11 +60,20 @@ struct LedgerRecovery {
   fileprivate struct Reading {
     var asked: UInt64
     var answered: UInt64 = 0
-    var absent = 0
+    var deniers: UInt64 = 0
     var length: Int64?
   }
 
+  /// How long a silent bookie can delay a recovery that could end without it.
+  static let patience: TimeAmount = .milliseconds(500)
+
   let ledgerID: LedgerID
+  private let patience: TimeAmount
+  private var waitsUntil: NIODeadline?
+  /// The highest entry that any bookie, however late, has shown to be acknowledged.
+  private var acknowledged: EntryID = -1
+  /// Whether the remaining entries are left to auto-recovery.
+  private var skipsWrites: Bool = false
   private let batchSize: Int
   private let addTimeout: TimeAmount?
   private let endsEarly: Bool
@@ -88,8 +99,9 @@ struct LedgerRecovery {
   ///     written again then, which takes bookies with space.
   init(
     ledgerID: LedgerID, metadata: LedgerMetadata, batchSize: Int = 32, addTimeout: TimeAmount? = .seconds(5),
-    endsEarly: Bool = false
+    endsEarly: Bool = false, patience: TimeAmount = LedgerRecovery.patience
   ) {
+    self.patience = patience
     self.endsEarly = endsEarly
     self.ledgerID = ledgerID
     self.batchSize = max(1, batchSize)
@@ -105,7 +117,7 @@ struct LedgerRecovery {
   /// Whether it has come to an end, good or bad.
   var isEnded: Bool { phase == .ended }
   /// Whether `tick` has something to watch.
-  var needsTicks: Bool { !isEnded && writer?.needsTicks ?? false }
+  var needsTicks: Bool { !isEnded && (waitsUntil != nil || writer?.needsTicks == true) }
 
   // MARK: Events
 
@@ -161,6 +173,7 @@ struct LedgerRecovery {
     case .nothing: lastStored[slot] = -1
     case .unknown: break
     }
+    if case .lastConfirmed(let entry, _) = answer { acknowledged = max(acknowledged, entry) }
     guard phase == .fencing else { return }
     fenceAnswers |= 1 << UInt64(slot)
     switch answer {
@@ -233,6 +246,7 @@ struct LedgerRecovery {
     guard phase != .ended, writer != nil else { return }
     writer?.tick(now: now, &writerActions)
     forwardWriterActions(now: now, &actions)
+    if waitsUntil != nil { decide(now: now, &actions) }
   }
 
   // MARK: Rules
@@ -272,14 +286,19 @@ struct LedgerRecovery {
 
   private mutating func decide(now: NIODeadline, _ actions: inout [Action]) {
     while phase == .reading, let first = readings.first {
-      let isProvenAbsent = first.absent >= striping.negativesThatProveAbsence
-      if let length = first.length, !endsEarly || first.answered == first.asked && !isProvenAbsent {
+      let isProvenAbsent = first.deniers.nonzeroBitCount >= striping.negativesThatProveAbsence
+      let isForgotten: Bool =
+        nextToDecide <= acknowledged || lastStored.indices.contains { first.deniers >> $0 & 1 != 0 && hasForgotten($0) }
+      if let length = first.length, !endsEarly || isForgotten || first.answered == first.asked && !isProvenAbsent {
+        skipsWrites = skipsWrites || endsEarly && isForgotten
         readings.removeFirst()
-        nextToDecide += 1
-        lastLength = length
-        _ = writer?.append(size: 0, now: now, &writerActions)
-        forwardWriterActions(now: now, &actions)
+        (lastLength, waitsUntil) = (length, nil)
+        keepNextEntry(now: now, &actions)
       } else if isProvenAbsent {
+        let end: NIODeadline = waitsUntil ?? now + patience
+        waitsUntil = end
+        guard first.answered == first.asked || now >= end else { break }
+        waitsUntil = nil
         phase = .draining
         readings.removeAll()
       } else if first.answered == first.asked {
@@ -293,6 +312,25 @@ struct LedgerRecovery {
     }
     if phase == .reading { readAhead(&actions) }
     finishDraining(&actions)
+  }
+
+  private mutating func keepNextEntry(now: NIODeadline, _ actions: inout [Action]) {
+    let entry: EntryID = nextToDecide
+    nextToDecide += 1
+    guard !skipsWrites else {
+      return incomplete += snapshot.ensemble(of: entry).map { SuspectCopies(bookie: $0, first: entry, last: entry) }
+    }
+    _ = writer?.append(size: 0, now: now, &writerActions)
+    forwardWriterActions(now: now, &actions)
+  }
+
+  /// Whether the bookie lacks an entry that it must have acknowledged.
+  private func hasForgotten(_ slot: Int) -> Bool {
+    guard striping.ackQuorum == striping.writeQuorum, let last = lastStored[slot], last < acknowledged else {
+      return false
+    }
+    return stride(from: max(last + 1, snapshot.lastSegment.firstEntry), through: acknowledged, by: 1)
+      .contains { striping.writeSet(of: $0).contains(slot) }
   }
 
   private mutating func finishDraining(_ actions: inout [Action]) {
@@ -322,13 +360,14 @@ struct LedgerRecovery {
 
   /// Copies, of entries that were acknowledged before the recovery and so were not written again, which may be missing.
   ///
-  /// With ack quorum = write quorum all were there. Else a bookie of the last ensemble has what it was sent up to the last
+  /// With ack quorum = write quorum all were there, unless a disk has forgotten them. Else a bookie of the last ensemble has what it was sent up to the last
   /// entry that it has, since it gets entries in order and is replaced when one fails. After a recovery that broke off its
   /// last entry says nothing, for entries were written again behind a gap.
   private func doubtful() -> [SuspectCopies] {
     let segment = snapshot.lastSegment
-    guard striping.ackQuorum < striping.writeQuorum, startEntry >= segment.firstEntry else { return [] }
+    guard startEntry >= segment.firstEntry else { return [] }
     return segment.ensemble.enumerated().compactMap { slot, bookie in
+      guard striping.ackQuorum < striping.writeQuorum || hasForgotten(slot) else { return nil }
       let certain = snapshot.state == .open ? lastStored[slot] ?? -1 : -1
       let first = max(segment.firstEntry, certain == EntryID.max ? certain : certain + 1)
       return first <= startEntry ? SuspectCopies(bookie: bookie, first: first, last: startEntry) : nil
@@ -370,7 +409,7 @@ extension LedgerRecovery.Reading {
     answered |= bit
     switch answer {
     case .found(let cumulativeLength): length = cumulativeLength
-    case .absent: absent += 1
+    case .absent: deniers |= bit
     case .unknown: break
     }
   }

@@ -195,7 +195,7 @@ final class LedgerRecoveryRun: @unchecked Sendable {
   private func scheduleTimer() {
     guard !isTimerScheduled, recovery.needsTicks else { return }
     isTimerScheduled = true
-    let period = max(1_000_000, bookies.configuration.addEntryTimeout.nanoseconds / 10)
+    let period = max(1_000_000, min(bookies.configuration.addEntryTimeout, LedgerRecovery.patience).nanoseconds / 10)
     bookies.eventLoop.scheduleTask(in: .nanoseconds(period)) {
       self.isTimerScheduled = false
       self.recovery.tick(now: .now(), &self.actions)

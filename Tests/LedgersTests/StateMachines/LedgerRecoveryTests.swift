@@ -16,9 +16,9 @@ import Testing
 
   /// A recovery that is past claiming and fencing, every bookie having answered `lastConfirmed`.
   private func fenced(
-    _ metadata: LedgerMetadata, lastConfirmed: EntryID, batchSize: Int = 1
+    _ metadata: LedgerMetadata, lastConfirmed: EntryID, batchSize: Int = 1, patience: TimeAmount = .zero
   ) -> (LedgerRecovery, [Action]) {
-    var recovery = LedgerRecovery(ledgerID: 1, metadata: metadata, batchSize: batchSize)
+    var recovery = LedgerRecovery(ledgerID: 1, metadata: metadata, batchSize: batchSize, patience: patience)
     var actions: [Action] = []
     recovery.start(now: now, &actions)
     recovery.metadataWritten(now: now, &actions)
@@ -113,6 +113,36 @@ import Testing
     recovery.metadataWritten(now: now, &actions)
     #expect(actions == [.finished(closed)])
     #expect(recovery.isEnded)
+  }
+
+  @Test(arguments: [false, true]) func oneDenialWaitsBrieflyForTheOtherCopy(isSilent: Bool) {
+    var (recovery, actions) = fenced(metadata(), lastConfirmed: -1, patience: LedgerRecovery.patience)
+    actions = []
+    recovery.readAnswered(0, bookie: "b0", .absent, now: now, &actions)
+    #expect(actions.isEmpty && recovery.needsTicks)
+    guard isSilent else {
+      recovery.readAnswered(0, bookie: "b1", .found(cumulativeLength: 11), now: now, &actions)
+      return #expect(actions == [.write(0, slot: 0, generation: 0), .write(0, slot: 1, generation: 0)])
+    }
+    recovery.tick(now: now + LedgerRecovery.patience, &actions)
+    var closed = metadata()
+    (closed.state, closed.lastEntry, closed.length) = (.closed, -1, 0)
+    #expect(actions == [.writeMetadata(closed)])
+  }
+
+  @Test func onFullDisksItKeepsWhatAForgetfulBookieDeniesAndReportsTheCopies() {
+    var recovery = LedgerRecovery(ledgerID: 1, metadata: metadata(2), batchSize: 1, endsEarly: true)
+    var actions: [Action] = []
+    recovery.start(now: now, &actions)
+    recovery.metadataWritten(now: now, &actions)
+    recovery.fenceAnswered(slot: 0, .lastConfirmed(4, last: 5), now: now, &actions)
+    recovery.fenceAnswered(slot: 1, .nothing, now: now, &actions)
+    recovery.readAnswered(5, bookie: "b1", .absent, now: now, &actions)
+    recovery.readAnswered(5, bookie: "b0", .found(cumulativeLength: 60), now: now, &actions)
+    for bookie in ["b0", "b1"] { recovery.readAnswered(6, bookie: bookie, .absent, now: now, &actions) }
+    var closed = metadata(2)
+    (closed.state, closed.lastEntry, closed.length) = (.closed, 5, 60)
+    #expect(actions.suffix(2) == [.incomplete(SuspectCopies(bookie: "b1", first: 0, last: 5)), .writeMetadata(closed)])
   }
 
   /// Where bookies have no space, it could not be written again.

@@ -2,6 +2,20 @@
 @testable import Bookie
 
 extension SimulatedDisk {
+  /// Removes the newest file of a journal, or cuts off records.
+  func shortenJournal() -> Bool {
+    guard let path = names.keys.filter({ $0.hasSuffix(".journal") }).max(), let node = names[path],
+      let header = node.bytes.withUnsafeBytes(JournalFormat.parseHeader),
+      names.keys.contains(where: { $0.hasSuffix(NewestFileMark(firstSequence: header.first, logID: header.logID).name) }
+      )
+    else { return false }
+    tally.note("shortened journals")
+    guard chance.percent(50) else { return (try? remove(path)) != nil }
+    node.truncate(to: min(node.bytes.count, chance.number(1...4) * JournalFormat.alignment))
+    node.sync()
+    return true
+  }
+
   /// Flips a bit of a record of a journal: of the last one, too, which the stamps of its sectors tell from a torn write.
   func flipJournal() -> Bool {
     let paths = names.keys.filter { $0.hasSuffix(".journal") && names[$0]?.isDirty == false }.sorted()

@@ -15,7 +15,7 @@ extension RegionSimulation {
       disk.capacity = disk.totalBytes + chance.number(0...10_000)
       network.after(ms: 20...300) { disk.capacity = .max }
     case 7: server.jump()
-    case 8...9: damage(id, server)
+    case 8...9: if chance.percent(25) { shortenJournal(id, server) } else { damage(id, server) }
     case 10: wipe(id, server)
     case 11: mixUp(server)
     case 12:
@@ -51,6 +51,12 @@ extension RegionSimulation {
       }
     }
     if isFlipped { rules.damage(id) }
+  }
+
+  private func shortenJournal(_ id: String, _ server: SimulatedServer) {
+    guard mayLose(id), server.isRunning else { return }
+    server.crash()
+    if server.bookie.disk.shortenJournal() { rules.damage(id) }
   }
 
   private func wipe(_ id: String, _ server: SimulatedServer) {

@@ -55,6 +55,8 @@ final class RegionRules {
   private var collected: [String: Set<LedgerID>] = [:]
   /// Bookies whose disks were damaged or wiped: they may not know, but never deny.
   private(set) var damaged: Set<String> = []
+  /// Bookies whose whole disk has returned to an earlier state, which they cannot notice.
+  var forgetful: Set<String> = []
   private(set) var violation: Violation?
   private(set) var checks: [Rule: Int] = [:]
 
@@ -166,6 +168,7 @@ final class RegionRules {
 
   /// Whether a bookie that lost a part of its journal, and got back what the metadata say that it has, may lack the entry.
   private func mayBeForgotten(_ bookie: String, _ key: Key) -> Bool {
+    if forgetful.contains(bookie) { return true }
     guard damaged.contains(bookie), let ledger = ledgers[key.ledger] else { return false }
     if ledger.isDeleted || !ledger.metadata.holders(of: key.entry).contains(bookie) { return true }
     return ledger.metadata.state == .closed && key.entry > ledger.metadata.lastEntry

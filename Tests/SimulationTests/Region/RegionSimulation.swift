@@ -143,6 +143,28 @@ final class RegionSimulation {
     for (rule, count) in rules.checks { tally.note("checks of '\(rule.rawValue)'", count) }
   }
 
+  /// The writer dies, and one bookie returns with an earlier disk. Nothing else fails, because recovery waits only briefly
+  /// for the other copy.
+  func runWithForgetfulDisk() throws {
+    defer { network.dispose() }
+    guard shape.options.ackQuorumSize > 1 else { return }
+    network.heal()
+    let (id, broker) = (chance.pick(network.bookieIDs), SimulatedBroker(self, "broker-0"))
+    guard let server = network.servers[id] else { return }
+    broker.takeOver()
+    try advance(ms: chance.number(0...40)) { false }
+    let restore = server.bookie.disk.backUp()
+    try advance(ms: chance.number(10...150)) { false }
+    broker.crash()
+    server.crash(comesBackAfter: 1...5)
+    restore()
+    rules.forgetful.insert(id)
+    rules.damage(id)
+    tally.note("forgetful disks")
+    try advance(ms: 20) { false }
+    try closeAll()
+  }
+
   private func addBroker(_ index: Int) {
     let broker = SimulatedBroker(self, "broker-\(index)")
     brokers.append(broker)

@@ -51,7 +51,7 @@ final class SimulatedRecovery {
       hasCoverage = false
       recovery = LedgerRecovery(
         ledgerID: ledgerID, metadata: mistaken(ledger.metadata), batchSize: network.chance.number(1...8),
-        addTimeout: .milliseconds(120))
+        addTimeout: .milliseconds(120), patience: .milliseconds(60))
       recovery?.start(now: network.now, &actions)
       perform()
       tick(current)
