@@ -57,6 +57,8 @@ package struct Elector<Home: ElectedHome>: Sendable {
     case .leaving:
       site.isLeaving = true
       for peer in site.peers.keys { site.peers[peer]?.leases.renewNow() }
+    case .doubts(let doubts):
+      if exchange(&site.doubts, with: doubts) != doubts, isLeading { seats.visitDue(orAll: true, &site) }
     case .tick: break
     case .received(let message, let sender):
       if isLeading, sender != site.name, message.isWellFormed { receive(message, from: sender) }

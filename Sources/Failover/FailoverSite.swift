@@ -97,6 +97,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var hasTransactions: Bool?
   /// Why the region cannot continue the series of `home`; nil if it can, or if there is none.
   package var seriesMark: SeriesMark?
+  /// What the region may lack; nil if nothing was ever in question.
+  package var copy: CopyRecord?
   /// The other voters whose release has no shared message IDs; nil if the region's own has none.
   package var votersWithoutSeries: [String]?
 

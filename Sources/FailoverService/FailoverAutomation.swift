@@ -7,12 +7,13 @@ import MeshHealth
 import Ownership
 import Telemetry
 
-/// What a broker does for failovers by itself, apart from elections: it watches the standbys and its public address, fails
-/// back, and hands over before it stops. Without a vote, it has no timer. Thread-safe.
+/// What a broker does for failovers by itself, apart from elections: it audits copies, watches the standbys and its public address, fails
+/// back, and hands over before it stops. Thread-safe.
 package final class FailoverAutomation: Sendable {
   private let broker: Broker
   private let reports: (any MeshReporting)?
   private let loop: any EventLoop
+  private let audit: CopyAudit
   private let voteChanges: ChangeSignal
   private let failbacks: AsyncStream<Standby>
   private let task: NIOLockedValueBox<Task<Void, Never>?> = NIOLockedValueBox(nil)
@@ -20,6 +21,7 @@ package final class FailoverAutomation: Sendable {
   /// Before the broker starts, so that it announces the capability.
   package init(of broker: Broker, reports: (any MeshReporting)?, on loop: any EventLoop) {
     (self.broker, self.reports, self.loop, voteChanges) = (broker, reports, loop, ChangeSignal(on: loop))
+    audit = CopyAudit(of: broker, on: loop)
     let orders: AsyncStream<Standby>.Continuation
     (failbacks, orders) = AsyncStream.makeStream()
     broker.linkInbox.register(LinkReadiness.self) { try await ReadinessResponder(broker: broker).receive($0, from: $1) }
@@ -30,9 +32,10 @@ package final class FailoverAutomation: Sendable {
   }
 
   package func start() {
-    guard !broker.configuration.isWitness else { return }
     let running: Task<Void, Never> = Task(on: loop) { [self] in
       await withDiscardingTaskGroup { group in
+        group.addTask { [audit] in await audit.run() }
+        guard !broker.configuration.isWitness else { return }
         group.addTask { [self] in
           var watch: ReadinessWatch = ReadinessWatch(broker, reports)
           await whileVoting(every: .seconds(1)) { await watch.tick() }

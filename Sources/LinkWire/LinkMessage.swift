@@ -29,6 +29,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case readiness = 28
   case revocationCheck = 29
   case protectionCheck = 30
+  case copies = 31
 }
 
 /// A request that one region sends to another over a link.

@@ -109,6 +109,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case withdrawnAfterEntry = "meridian.withdrawn.*.afterEntry"
   case withdrawnThroughLedger = "meridian.withdrawn.*.throughLedger"
   case withdrawnThroughEntry = "meridian.withdrawn.*.throughEntry"
+  /// The latest failover epoch in which the log was empty.
+  case emptyEpoch = "meridian.log.emptyEpoch"
   case logEpoch = "meridian.log.epoch"
   case missedIntentLedger = "meridian.intents.missed.ledger"
   case missedIntentEntry = "meridian.intents.missed.entry"

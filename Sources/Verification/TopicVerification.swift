@@ -213,7 +213,7 @@ struct TopicVerification: Sendable {
   /// An export must not continue, because its file would look complete.
   private mutating func tolerate(_ failure: SiteFailure) throws(ExportFailure) {
     guard verifier.export == nil else { throw ExportFailure(topic: topic, cause: failure) }
-    omit(failure.region, failure.reason)
+    report.notCompared.append(.init(region: failure.region, topic: topic, reason: failure.reason, isFailure: true))
   }
 
   private mutating func omit(_ region: String, _ reason: String) {

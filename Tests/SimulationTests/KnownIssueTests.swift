@@ -5,8 +5,8 @@ import Testing
 
 /// `KnownIssue` has the cause of each. When one is fixed, its mix must pass, and stays as a test.
 @Suite("Simulation: known issues", .serialized, .oneCore) struct KnownIssueTests {
-  private func publish(_ times: Int, to topic: Int = 0) -> String {
-    String(repeating: ">0:publish:active:\(topic):0 ", count: times)
+  private func publish(_ times: Int) -> String {
+    String(repeating: ">0:publish:active:0:0 ", count: times)
   }
 
   private func run(_ mix: String, showing issue: KnownIssue) throws {
@@ -18,41 +18,8 @@ import Testing
     }
   }
 
-  @Test func aRestoredStandbyDoesNotTakeOverWithoutItsIdleTopics() throws {
-    try run(
-      "elections quorum idleUnloading \(publish(1)) >3000:restoreDisks:standby:0:10000 +100:publish:active:0:0",
-      showing: .lostCopy)
-  }
-
-  @Test func healthReportsABacklogThatAStandbyHasDiscarded() throws {
-    try run("elections quorum \(publish(1)) >2000:expire:standby:0:0", showing: .discardedCopy)
-  }
-
-  @Test func aRefillRestoresWhatAStandbyHasTrimmed() throws {
-    let consume = String(repeating: ">0:consume:active:0:0 ", count: 4)
-    try run(
-      "shortLedgers cumulativeAcks \(publish(3)) \(consume) >1000:zeroRetention:standby:0:6000 >1000:refill:standby:0:0",
-      showing: .incompleteRefill)
-  }
-
-  /// The commit and the unloading both come during the refill, which the backlog and the bandwidth limit prolong.
-  @Test func aRebuiltStandbyShowsAWholeCommit() throws {
-    let backlog = String(repeating: publish(1) + publish(1, to: 1), count: 5)
-    try run(
-      """
-      thirdRegion quorum transactions deduplication batches bandwidthLimit \(backlog) >3000:commit:active:0:12000
-      +1000:plannedFailover:standby:0:0 +5500:rebuild:active:0:0 +9000:unloading:standby:0:0
-      """, showing: .tornRefill)
-  }
-
   @Test func anActiveRegionServesAfterItsSnapshotIsRestored() throws {
     try run("elections quorum >0:restoreDisks:active:0:500", showing: .restoredVote)
-  }
-
-  @Test func adoptionLeavesOutWhatWasReplicatedAgain() throws {
-    try run(
-      "idleUnloading \(publish(1)) >3000:restoreMetadata:standby:0:3000 +1000:publish:active:0:0 +3000:publish:active:0:0",
-      showing: .adoptedTwice)
   }
 
   @Test func adoptedMessagesWithANewerSchemaAreReplicated() throws {

@@ -193,6 +193,8 @@ def main() -> int:
     parser.add_argument("--replay", type=int, metavar="SEED", help="print the log of one seed")
     parser.add_argument("--binary", type=Path, default=ROOT / ".build/debug/Simulator")
     options = parser.parse_args()
+    if options.seeds < 1 or min(options.first, options.replay or 0) < 0 or options.mix == "":
+        parser.error("nothing to run: expected a positive count, a seed from 0, and a mix that is not empty")
     if options.mix and options.replay is None:
         parser.error("--mix needs --replay SEED")
     if options.replay is not None:

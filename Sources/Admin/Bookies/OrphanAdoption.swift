@@ -174,6 +174,11 @@ struct OrphanAdoption: Sendable {
         part.last = end - 1
         part.length = try await length(of: orphan, through: end - 1)
       }
+      if let orphan = part.found.orphan {
+        let resent = try await ResentEntries(in: listed.filter { $0 > part.id }, operations)
+        part.last = try await resent.lastNeeded(of: orphan, through: part.last)
+        part.length = try await length(of: orphan, through: part.last)
+      }
       if part.last >= 0 { kept.append(part) }
     }
     return kept

@@ -19,6 +19,7 @@ struct MeridianRoutes {
     FailoverRoutes(services: services).register(&routes)
     AutoFailoverRoutes(services: services).register(&routes)
     ClosureRoutes(services: services).register(&routes)
+    CopyRoutes(services: services).register(&routes)
     RefillRoutes(services: services).register(&routes)
     RestoreRoutes(services: services).register(&routes)
     let sources = services.sources

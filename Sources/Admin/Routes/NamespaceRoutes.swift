@@ -26,6 +26,7 @@ struct NamespaceRoutes {
       shown.epochTrail = nil
       shown.clientMove = nil
       shown.seriesEnrolment = nil
+      shown.copyRecord = nil
       shown.refilled = nil
       shown.restore = nil
       services.showReplicatorExemption(in: &shown, to: request)

@@ -129,6 +129,7 @@ final class SeriesWriter {
     // An offload policy can contain credentials.
     (saved.offloadPolicies, saved.backup, saved.policySync, saved.clientMove) = (nil, nil, nil, nil)
     saved.seriesEnrolment = nil
+    saved.copyRecord = nil
     saved.residencyDeny = site.broker.policies.cachedLimits(for: namespace).denied.union(saved.residencyDeny).sorted()
     manifest.policies = saved
     manifest.deletions = notes.map { SavedDeletion(topic: SavedTopicID(name: $0.topic, id: $0.id), atMs: $0.atMs) }

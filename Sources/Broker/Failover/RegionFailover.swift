@@ -405,6 +405,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.replication.messenger) }
     state.pending = pending
     state.epochsLeft = home.epochsLeft
+    state.copy = broker.policies.cachedPolicies(for: namespace)?.copyRecord
     if home.series != nil { state.seriesMark = broker.policies.cachedPolicies(for: namespace)?.seriesMark(in: local) }
     state.votersWithoutSeries = (broker.context.votes.vote(of: namespace)?.mandate.policy.voters ?? []).filter {
       guard $0 != local, case .meridian(let capabilities)? = broker.replication.messenger?.peer($0) else {

@@ -72,6 +72,8 @@ package enum BrokerRequest: Codable, Sendable {
   case refreshLease(namespace: NamespaceName)
   /// What in its own topics and sessions could stop a failover.
   case glance(at: TopicGlance)
+  /// For the audit of its own topics.
+  case copies(work: CopyWork)
   case presence
   /// For or from a transaction coordinator.
   case transactions(call: TransactionCall)

@@ -39,6 +39,7 @@ package struct PeerResponder: Sendable {
       try await broker.leases.refresh(namespace)
       return true
     case .glance(let glance): return await glance.answer(by: broker)
+    case .copies(let work): return await work.answer(by: broker)
     case .presence: return await BrokerPresence(of: broker)
     case .transactions(let call): return try await call.carryOut(by: broker)
     case .backup(let call): return try await broker.backups.answer(call)

@@ -257,6 +257,7 @@ public final class Broker: Sendable {
     } catch {
       await ports.stopListening()
       linkInbox.close()
+      context.loader.setRestoreInquiry(nil)
       throw error
     }
     startTasks()

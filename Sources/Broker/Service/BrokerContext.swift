@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Failover
 import Ledgers
 import MetadataStore
 import Ownership
@@ -19,6 +20,9 @@ final class BrokerContext: Sendable {
   let ownership: BundleOwnership?
   let clientGate: ClientGate
   let votes: StoredVotes
+  let lineage: RegionLineage
+  /// By destination.
+  let copyChecks: NIOLockedValueBox<[String: CopyCheck]> = NIOLockedValueBox([:])
   let logger: Logger
 
   init(
@@ -30,6 +34,7 @@ final class BrokerContext: Sendable {
     schemas = SchemaRegistry(metadata: metadata)
     clientGate = ClientGate(of: configuration.clusterName, in: metadata)
     votes = StoredVotes(of: configuration.clusterName, in: metadata, logger: logger)
+    lineage = RegionLineage(policies: policies, votes: votes, incarnation: configuration.incarnation, logger: logger)
     loader = TopicLoader(
       configuration: configuration, metadata: metadata, ledgers: ledgers,
       cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), policies: policies, schemas: schemas,

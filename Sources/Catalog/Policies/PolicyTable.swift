@@ -126,6 +126,9 @@ public final class PolicyTable: Sendable {
   )
   .namespace("meridian_series_enrolment", path: nil)
 
+  package let copyRecord: Policy<CopyRecord> = Policy("what this region's copy may lack (internal)")
+    .namespace("meridian_copy", path: nil)
+
   package let clientMove: Policy<ClientMove> = Policy<ClientMove>("the clients that a failover moves here (internal)")
     .namespace("meridian_client_move", path: nil)
 

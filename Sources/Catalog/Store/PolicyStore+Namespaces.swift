@@ -28,6 +28,7 @@ extension PolicyStore {
     // A copy of another namespace's policies must not write into that namespace's backup.
     policies.backup = nil
     policies.seriesEnrolment = nil
+    policies.copyRecord = nil
     if policies.replicationClusters.isEmpty {
       policies.replicationClusters = [localCluster]
     } else {
@@ -89,6 +90,7 @@ extension PolicyStore {
         policies.epochTrail = EpochTrail.extending(
           present.epochTrail, from: present.home ?? NamespaceHome(), to: home, in: localCluster)
       }
+      for region in removed { policies.copyRecord?.forget(region) }
       if let enrolment = policies.seriesEnrolment {
         policies.seriesEnrolment = enrolment.following(present, to: policies, in: localCluster)
       }

@@ -34,6 +34,7 @@ package enum RecordRoom: CaseIterable, Sendable {
     if old.home != new.home || old.clientMove != new.clientMove || old.seriesEnrolment != new.seriesEnrolment {
       return .reserve
     }
+    if old.copyRecord != new.copyRecord { return .reserve }
     if old.refill != new.refill || old.refilled != new.refilled || old.restore != new.restore { return .reserve }
     // The list of clusters is short, because each of them must exist.
     if old.bundles != new.bundles || old.replicationClusters != new.replicationClusters { return .superuser }

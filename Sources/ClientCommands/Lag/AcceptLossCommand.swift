@@ -1,4 +1,5 @@
 import AdminClient
+import Catalog
 import Commands
 import MeshHealth
 
@@ -16,6 +17,8 @@ struct AcceptLossCommand: AsyncParsableCommand {
       With --link, it accepts the gaps that the link has now; a gap that is added or grows later is reported again. \
       Either end of the link can record this. Gaps that a command caused, such as a skip, are accepted already.
 
+      With --copy, it accepts what a running region lacks of one namespace, so that the region can be elected again.
+
       Example: meridian accept-loss us --confirm us
       Example, for gaps: meridian accept-loss --link us:eu --namespace acme/orders --confirm us:eu
       """)
@@ -24,6 +27,10 @@ struct AcceptLossCommand: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Accept the gaps of this replication link.", valueName: "from:to")) var link: String?
   @Option(help: ArgumentHelp("With --link: accept only the gaps of this namespace.", valueName: "tenant/namespace"))
   var namespace: String?
+  @Option(
+    help: ArgumentHelp(
+      "Accept that the region's own copy of this namespace may lack messages.", valueName: "tenant/namespace"))
+  var copy: String?
   @OptionGroup var regions: MeshOptions
   @OptionGroup var timeout: RegionTimeout
   @OptionGroup var confirmation: Confirmation
@@ -31,6 +38,8 @@ struct AcceptLossCommand: AsyncParsableCommand {
   func run() async throws {
     guard (region == nil) != (link == nil) else { throw ValidationError("specify either <region> or --link") }
     guard namespace == nil || link != nil else { throw ValidationError("--namespace requires --link") }
+    guard copy == nil || region != nil else { throw ValidationError("--copy requires <region>") }
+    let copied: NamespaceName? = try copy.map { try NamespaceName($0) }
     let name: LinkName? = try link.map { text in
       guard let name = LinkName(text, allowsLoop: true) else {
         throw ValidationError("invalid --link: expected from:to, such as us:eu")
@@ -47,6 +56,7 @@ struct AcceptLossCommand: AsyncParsableCommand {
       throw CommandFailure("no region responded (\(problems.joined(separator: "; ")))")
     }
     if let name { try await acceptGaps(on: name, view, reached, mesh) }
+    if let region, let copied { return try await acceptCopy(of: copied, in: region, view, reached, mesh) }
     if let region { try await acceptLoss(of: region, view, reached, mesh) }
   }
 
@@ -65,6 +75,26 @@ struct AcceptLossCommand: AsyncParsableCommand {
       "\(link)", "The messages that \(link.to) lacks in these gaps will no longer cause a warning")
     let stored: String = try await store(acceptances, at: "accepted-gaps", in: ends, mesh)
     print("Accepted the gaps on link \(link). The acceptance is recorded in \(stored).")
+  }
+
+  private func acceptCopy(
+    of namespace: NamespaceName, in region: String, _ view: MeshView, _ reached: [MeshView.Member], _ mesh: MeshClient
+  ) async throws {
+    guard let member = reached.first(where: { $0.region.name == region }) else {
+      throw CommandFailure("only \(region) can accept the loss in its copy; add its --context or --admin-url")
+    }
+    guard
+      let health = view.currentStatuses.flatMap({ $0.copies ?? [] }).first(where: {
+        $0.region == region && $0.namespace == namespace
+      })
+    else {
+      return Output.note("Nothing to accept: \(region) reports no missing messages of \(namespace).\n")
+    }
+    ChangedRegions.announce([(region, member.region.adminUrl)])
+    for finding in health.findings { print("\(finding.text).") }
+    try confirmation.require(region, "\(region) can then take over \(namespace) without these messages")
+    try await mesh.client(member.answer ?? 0).post("/meridian/v1/namespaces/\(namespace)/copy/accepted-loss")
+    print("Accepted the loss in the copy of \(namespace) in \(region).")
   }
 
   private func acceptLoss(of region: String, _ view: MeshView, _ reached: [MeshView.Member], _ mesh: MeshClient)

@@ -40,7 +40,8 @@ export function overviewPage() {
     return [
       h("div", { class: `verdict ${data.state.tone}` },
         icon(data.state),
-        h("div", {}, h("h1", { "aria-live": "polite" }, data.title), h("p", {}, data.risk), activeRegions(data.active))),
+        h("div", {}, h("h1", { "aria-live": "polite" }, data.title), h("p", {}, data.risk), data.audit && h("p", {}, data.audit),
+          activeRegions(data.active))),
       failoverOffers(data),
       notices(leading),
       h("div", { class: "split" }, card("Mesh", diagram(data), otherConsoles(data.regions), enableButton()), history()),

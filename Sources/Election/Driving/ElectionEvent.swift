@@ -9,6 +9,8 @@ package enum ElectionEvent<Home: ElectedHome>: Sendable {
   case leads(until: BootTime)
   /// - Parameter took: how long ago the write began.
   case writeCheck(passed: Bool, took: Milliseconds = 0)
+  /// The namespaces of which the region may lack acknowledged messages, and whether it must give each one up.
+  case doubts([String: Bool])
   /// The voter's last broker is about to stop.
   case leaving
   /// In order. What they change is claimed in one renewal.

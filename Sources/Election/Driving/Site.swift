@@ -6,6 +6,8 @@ struct Site<Home: ElectedHome>: Sendable {
   var peers: [String: Peer] = [:]
   var outbox: Outbox<Home> = Outbox()
   var sickSince: BootTime?
+  /// See ``ElectionEvent/doubts(_:)``.
+  var doubts: [String: Bool] = [:]
   var isLeaving: Bool = false
   /// The namespace that is being worked on, and when it must be looked at again.
   var namespace: String = ""
@@ -15,6 +17,11 @@ struct Site<Home: ElectedHome>: Sendable {
   init(name: String, run: UInt64, now: BootTime) { (self.name, self.run, self.now) = (name, run, now) }
 
   var mustHandOver: Bool { sickSince.map { now - $0 >= ElectionTiming.sickness } ?? false }
+
+  /// Whether a doubt keeps this region from taking the namespace over. An operator has read the plan of a planned failover.
+  func isDoubted(for cause: ElectionCause) -> Bool {
+    doubts[namespace] != nil && cause != .operatorAcceptsLoss && cause != .planned
+  }
 
   func isSick(_ voter: String) -> Bool {
     guard let condition = peers[voter]?.condition else { return voter == name && sickSince != nil }

@@ -74,6 +74,7 @@ struct Candidate<Home: ElectedHome>: Sendable {
     to cause: ElectionCause, _ voter: Voter<Home>, _ site: inout Site<Home>
   ) -> ElectionDecision.Refusal? {
     guard voter.mandate.admits(site.name, for: cause) else { return .notEligible }
+    if voter.mandate.holder != site.name, site.isDoubted(for: cause) { return .notEligible }
     guard cause == .silence else { return nil }
     if site.sickSince != nil { return .sick }
     return site.hasReached(voter.undampedTime(for: site.name, site)) ? nil : .damped

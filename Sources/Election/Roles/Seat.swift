@@ -60,7 +60,7 @@ struct Seat<Home: ElectedHome>: Sendable {
   mutating func takeOver(acceptsLoss: Bool, _ site: inout Site<Home>) -> ElectionDecision.Refusal? {
     let cause: ElectionCause = acceptsLoss ? .operatorAcceptsLoss : .operatorOrder
     guard voter.mandate.holder != site.name, voter.mandate.policy.witness != site.name else { return .notStandby }
-    guard voter.mandate.admits(site.name, for: cause) else { return .notEligible }
+    guard voter.mandate.admits(site.name, for: cause), !site.isDoubted(for: cause) else { return .notEligible }
     candidate.obey(cause, &site)
     return nil
   }

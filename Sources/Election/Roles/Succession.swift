@@ -53,14 +53,18 @@ struct Succession<Home: ElectedHome>: Sendable {
 
   private mutating func watchHealth(_ voter: Voter<Home>, _ site: inout Site<Home>) {
     let mandate: Mandate<Home> = voter.mandate
-    guard site.mustHandOver, let sickSince = site.sickSince, mandate.policy.mode != .off else {
+    let mustYield: Bool =
+      site.doubts[site.namespace] == true && mandate.takeover == nil && !Self.heirs(mandate, site).isEmpty
+    guard site.mustHandOver || mustYield, mandate.policy.mode != .off else {
       reported = nil
       return
     }
     guard let heir = Self.heirs(mandate, site).first else {
       return report(.withheld(.sickness, .noStandby), &site)
     }
-    if mandate.isMove(to: heir), !site.hasReached(min(voter.nextMove, sickSince + ElectionTiming.outage)) {
+    if !mustYield, let sickSince = site.sickSince, mandate.isMove(to: heir),
+      !site.hasReached(min(voter.nextMove, sickSince + ElectionTiming.outage))
+    {
       return report(.withheld(.sickness, .damped), &site)
     }
     guard mandate.policy.mode == .enforcing else { return report(.observed(.handingOver(to: heir, .sickness)), &site) }

@@ -25,7 +25,7 @@ struct ReadinessWatch {
     let held: [NamespaceName: NamespaceMandate] = broker.elector.view == nil ? [:] : broker.heldMandates
     let (terms, revision): ([NamespaceName: Term], UInt64) = (held.mapValues(\.version.term), broker.policies.revision)
     if let last, last.terms == terms {
-      let isUrgent: Bool = last.policies != revision || verdicts.values.contains(where: \.isUnsettled)
+      let isUrgent: Bool = last.policies != revision || verdicts.values.contains { $0.isUnsettled || $0.doubt != nil }
       // Two checks must fit into a minute.
       let interval: Int = (isUrgent ? 2000 : 10_000) + min(20 * verdicts.count, 15_000)
       guard .now() >= last.at + .milliseconds(Int64(interval)) else { return }
@@ -53,7 +53,7 @@ struct ReadinessWatch {
       for region in mandate.policy.regions {
         guard let verdict = verdicts[Standby(namespace: namespace, region: region)] else { continue }
         findings += verdict.findings
-        if !mandate.policy.allowsLoss { incomplete[region] = verdict.incompleteness }
+        incomplete[region] = verdict.doubt ?? (mandate.policy.allowsLoss ? nil : verdict.incompleteness)
       }
       all[namespace] = VoterNotes.Checked(term: mandate.version.term, findings: findings, incomplete: incomplete)
     }

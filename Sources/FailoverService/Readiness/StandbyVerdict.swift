@@ -9,13 +9,15 @@ struct StandbyVerdict: Sendable {
     .schemas, .rolledBack, .refusedCredentials,
   ]
   /// What only the standby's answer can show.
-  private static let remote: Set<Finding.Code> = [.missingGrant, .noTransactions, .schemas, .rolledBack]
+  private static let remote: Set<Finding.Code> = [.missingGrant, .noTransactions, .schemas, .rolledBack, .doubt]
   /// Findings travel in each region's report, which has a size limit.
   private static let longestItem: Int = 200
 
   private(set) var findings: [StandbyFinding] = []
   /// Why the standby lacks messages that another region has; nil if it is not known to.
   private(set) var incompleteness: String?
+  /// What the standby's own record says. It needs no second check.
+  var doubt: String? { last.first { $0.code == .doubt }?.text }
   private let standby: String
   private var last: [Finding] = []
   private var lasting: [Finding] = []

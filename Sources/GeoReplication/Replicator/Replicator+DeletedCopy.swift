@@ -7,7 +7,9 @@ import Topics
 extension Replicator {
   /// Whether a stream to this incarnation must create the topic if it is missing.
   func needsCopy(in incarnation: UInt64?) -> Bool {
-    guard state.owesNothing(to: incarnation, head: topic.log.lastConfirmed), refillID == nil else { return true }
+    guard state.owesNothing(to: incarnation, head: topic.log.lastConfirmed), refillID == nil, !recreatesCopy else {
+      return true
+    }
     return RemoteCopy(of: topic, in: link.remote).isNeeded(wasUnused: state.remote.wasIdle && !state.remote.expectsCopy)
   }
 
@@ -16,6 +18,7 @@ extension Replicator {
     let incarnation: UInt64? = state.remote.incarnation
     findOwed(by: incarnation, hasEntries: false).whenComplete { [weak self] result in
       guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
+      if case .success(.history?) = result { recreatesCopy = true }
       guard case .success(let owed) = result, !needsCopy(in: incarnation) else { return abandonStream() }
       prepareResuming(at: nil, owed: owed, of: incarnation)
       confirmations.note(.withheld, through: .earliest)

@@ -1,3 +1,4 @@
+import Topics
 import Compaction
 import Catalog
 import EventLoops
@@ -13,6 +14,20 @@ extension Replicator {
   func verify(_ stamp: OriginStamp?, of stream: OutboundStream) {
     guard let stamp else { return fill(stream) }
     let watermark = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
+    let known: Position = max(
+      topic.log.trimmedThrough, topic.restoredThrough ?? .earliest, state.lastStored ?? .earliest)
+    if watermark > known, !topic.log.contains(watermark), let inquiry = restoreInquiry {
+      return eventLoop.makeFutureWithTask { [topic, link] in
+        try await inquiry.noteUnknown(Shortfall.Entry(stamp), of: topic.name, heldBy: link.remote)
+      }.whenComplete { [weak self] result in
+        guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
+        switch result {
+        case .failure(let error): fail(stream.epoch, "failed to check for a restore: \(error)")
+        case .success:
+          if topic.log.contains(watermark) { verify(stamp, of: stream) } else { opened(stream, at: watermark) }
+        }
+      }
+    }
     guard stamp.storedAtMs != 0, watermark > state.acknowledged, topic.log.contains(watermark) else {
       return opened(stream, at: watermark)
     }
@@ -52,7 +67,19 @@ extension Replicator {
       return eventLoop.makeSucceededFuture(nil)
     }
     // An operator who was told to delete the topic there wants it to be as it is here.
-    guard isNew || state.isStuck else { return eventLoop.makeSucceededFuture(backlog(.deleted)) }
+    guard !isNew, !state.isStuck else { return owedFromStart() }
+    guard let inquiry = restoreInquiry else { return eventLoop.makeSucceededFuture(backlog(.deleted)) }
+    return eventLoop.makeFutureWithTask { [topic, link] in
+      try await inquiry.isRestored(link.remote, in: topic.name.namespace)
+    }
+    .flatMap { [self] in $0 ? history() : eventLoop.makeSucceededFuture(backlog(.deleted)) }
+  }
+
+  private var restoreInquiry: (any RestoreInquiry)? {
+    topic.name.namespace == CanaryName.namespace || topic.name.isSystemTopic ? nil : topic.restoreInquiry
+  }
+
+  private func owedFromStart() -> EventLoopFuture<ReplicatorState.Owed?> {
     switch topic.policies.applied.replicationStartPoint {
     case .earliest: return history()
     case .latest: return eventLoop.makeSucceededFuture(backlog(.startsAtLatest))
@@ -119,6 +146,7 @@ extension Replicator {
     _ stream: OutboundStream, at watermark: Position?, owed: ReplicatorState.Owed? = .backlog(.deleted)
   ) {
     prepareResuming(at: watermark, owed: owed, of: stream.connection.peer?.incarnation)
+    recreatesCopy = false
     notePeerCapability()
     if let watermark { state.noteSent(through: min(watermark, lastSentAnywhere)) }
     let inView: Position? = continuingInView(at: watermark, of: stream.connection.peer?.incarnation)

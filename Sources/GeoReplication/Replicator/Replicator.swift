@@ -55,6 +55,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   var pauseWatch: PauseWatch = PauseWatch()
   /// Whether no stream is opened, so that a paused topic can be unloaded.
   var isParked: Bool = false
+  /// Whether the next stream must create a copy that a restore has removed.
+  var recreatesCopy: Bool = false
   var confirmations: Confirmations = Confirmations()
   var withdrawalWait: WithdrawalWait = .init()
   /// Nil unless the topic has had transactions.

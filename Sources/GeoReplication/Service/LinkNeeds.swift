@@ -26,6 +26,7 @@ struct LinkNeeds: Equatable, Sendable {
     rest.home = nil
     rest.epochTrail = nil
     rest.seriesEnrolment = nil
+    rest.copyRecord = nil
     (regions, policies) = (named, rest)
   }
 }

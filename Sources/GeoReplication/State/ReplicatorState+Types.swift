@@ -108,7 +108,7 @@ extension ReplicatorState {
 
     static func restored(_ watermark: Position, _ here: String) -> String {
       "the remote region has this topic's entries up to \(watermark), but \(here): this region was restored from an older copy. "
-        + "Restore a newer backup, or delete the topic in the remote region, which loses the messages stored only there"
+        + "Restore a newer backup, or repair the copy here with `meridian replication refill --replace`"
     }
 
     static func neverSent(_ watermark: Position, last: Position) -> String {

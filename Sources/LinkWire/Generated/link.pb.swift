@@ -536,9 +536,14 @@ public struct LinkElection: Message {
   public var body: Data { get { _body ?? Data() } set { _body = newValue } }
   public var hasBody: Bool { _body != nil }
   public mutating func clearBody() { _body = nil }
+  /// The last mark of the receiver's lineage that the sender has stored, as JSON.
+  public var seen: Data { get { _seen ?? Data() } set { _seen = newValue } }
+  public var hasSeen: Bool { _seen != nil }
+  public mutating func clearSeen() { _seen = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _body: Data?
+  private var _seen: Data?
 
   public var missingField: String? {
     if _body == nil { return "Election.body" }
@@ -549,6 +554,7 @@ public struct LinkElection: Message {
     while let tag = try reader.tag() {
       switch tag {
       case 10: _body = try reader.bytes()
+      case 18: _seen = try reader.bytes()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -557,6 +563,7 @@ public struct LinkElection: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bytes(18, _seen)
     writer.bytes(10, _body)
   }
 }
@@ -2288,5 +2295,44 @@ public struct LinkRelayReply: Message {
     case absent = 2
     /// The receiver's policies do not make the sender its neighbor.
     case disabled = 3
+  }
+}
+
+/// Audits the receiver's copy of a namespace. Reply: Copies.
+public struct LinkCopies: Message {
+  /// Empty in a call about the receiver's lineage.
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  /// A CopyCall or its result, as JSON.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _namespace: String?
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _namespace == nil { return "Copies.namespace" }
+    if _body == nil { return "Copies.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _namespace = try reader.string("Copies.namespace")
+      case 18: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(18, _body)
+    writer.string(10, _namespace)
   }
 }

@@ -12,6 +12,8 @@ extension Finding {
     /// A rebuilt region does not admit clients yet.
     case closed
     case restore
+    /// A region may lack acknowledged messages, or a standby has discarded some.
+    case doubt, discards
     case messageIDs = "messageIds"
 
     // From the inspection of a region.

@@ -12,7 +12,7 @@ extension [Finding] {
       onlyNamespaces ? .namespaceLag : .linkLag, .report, .epochs, .canary, .certificate, .certificateRenewal, .gap,
       .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
-      .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs)
+      .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs, .doubt, .discards)
     return counted.map(\.severity.verdict).max() ?? .ok
   }
 
@@ -24,6 +24,8 @@ extension [Finding] {
   func headline(of code: Finding.Code) -> String? { with(code).compactMap(\.headline).first }
 
   var stalledTopics: [Finding] { with(.abandonedTransaction, .refusedReplicator) }
+
+  var copies: [Finding] { with(.doubt, .discards).worstFirst }
 
   var autoFailoverHeadline: String? { with(.autoFailover).worstFirst.first?.headline }
 

@@ -22,6 +22,7 @@ extension Finding {
     all += LoadChecks(lag: facts.lag).findings
     all += StalledTopicChecks(lag: facts.lag).findings
     all += facts.lag.autoFailover.flatMap(\.findings)
+    all += facts.lag.copies.flatMap(\.findings)
     all += facts.lag.backups.map(\.finding)
     all += MessageIDChecks(lag: facts.lag, statuses: facts.statuses).findings
     all += ConfigurationChecks(statuses: facts.statuses, policies: facts.inspection?.policies ?? [:]).findings

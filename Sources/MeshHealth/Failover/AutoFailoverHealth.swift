@@ -199,7 +199,7 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
 extension MeshLag {
   /// What an operator wants to know first after an election; nil unless one has lost nothing.
   var losslessTakeover: String? {
-    let moved: [AutoFailoverHealth] = autoFailover.filter { !$0.replaced.isEmpty }.sorted {
+    let moved: [AutoFailoverHealth] = autoFailover.filter { !$0.replaced.isEmpty && !mayLack($0.namespace) }.sorted {
       $0.namespace < $1.namespace
     }
     guard let first = moved.first else { return nil }
@@ -215,6 +215,10 @@ extension MeshLag {
       routes.filter { $0.from == region }.map(\.namespace)
         + namespaces.filter { $0.from == region }.map(\.lag.namespace))
     return !sent.isEmpty && regions.first { $0.name == region }?.isTruncated != true
-      && sent.isSubset(of: autoFailover.filter { $0.replaced.contains(region) }.map(\.namespace))
+      && sent.isSubset(
+        of: autoFailover.filter { $0.replaced.contains(region) && !mayLack($0.namespace) }.map(\.namespace))
   }
+
+  /// The winner has collected from the other survivor, so that one counts too.
+  private func mayLack(_ namespace: String) -> Bool { copies.contains { $0.namespace.description == namespace } }
 }

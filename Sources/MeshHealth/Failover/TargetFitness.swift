@@ -8,7 +8,14 @@ struct TargetFitness {
 
   init(_ readiness: Readiness) { self.readiness = readiness }
 
-  var findings: [Finding] { (condition + schemas).compactMap { $0 } }
+  var findings: [Finding] { copy + (condition + schemas).compactMap { $0 } }
+
+  /// Discards stay warnings, so that they delay no move.
+  private var copy: [Finding] {
+    guard let survey = readiness.target?.survey else { return [] }
+    let health = CopyHealth(survey.states[name]?.copy, of: readiness.namespace, in: name, isActive: false)
+    return (health?.findings ?? []).map { $0.code == .doubt && survey.home.region != name ? $0.rated(.critical) : $0 }
+  }
 
   private var condition: [Finding?] {
     guard let target = readiness.target else { return [] }

@@ -23,6 +23,8 @@ public struct LagDocument: Encodable, Sendable {
   let withheld: [WithheldNotice]?
   let epochShortages: [EpochShortage]?
   let renumberings: [Renumbering]?
+  let copies: [CopyHealth]?
+  let audits: [LinkAudit]?
   let autoFailover: [AutoFailoverHealth]?
   let blockedRelays: [BlockedRelay]?
   let destinationGaps: [DestinationGaps]?
@@ -43,6 +45,7 @@ public struct LagDocument: Encodable, Sendable {
     namespaces = lag.namespaces
     (losses, silentSources, retentionNotices) = (lag.losses, lag.silentSources, lag.notices)
     epochShortages = lag.epochShortages.isEmpty ? nil : lag.epochShortages
+    (copies, audits) = (lag.copies.isEmpty ? nil : lag.copies, lag.audits.isEmpty ? nil : lag.audits)
     renumberings = lag.renumberings.isEmpty ? nil : lag.renumberings
     autoFailover = lag.autoFailover.isEmpty ? nil : lag.autoFailover
     withheld = lag.withheld.isEmpty ? nil : lag.withheld

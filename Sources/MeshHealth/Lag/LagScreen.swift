@@ -72,7 +72,7 @@ public struct LagScreen: Sendable {
     let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
     let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
     let news: [String] = [
-      lag.losslessTakeover,
+      lag.losslessTakeover, findings.copies.first?.headline,
       findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
       findings.stalledTopics.first?.headline, findings.canaryHeadline, findings.headline(of: .backup),
       findings.headline(of: .messageIDs), sentences.headline, subscriptions?.headline,
@@ -80,7 +80,8 @@ public struct LagScreen: Sendable {
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
     let notices: [String] = (subscriptions?.notices ?? []) + sentences.notices
     let sections: [[String]] = [
-      wrap(headline) + escaped(sentences.summary), escaped(sentences.autoFailover), escaped(sentences.clients),
+      wrap(headline) + escaped(sentences.summary), escaped(sentences.copies), escaped(sentences.autoFailover),
+      escaped(sentences.clients),
       escaped(sentences.stalledTopics), escaped(sentences.pauses),
       escaped(sentences.canaries),
       escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
@@ -103,6 +104,7 @@ public struct LagScreen: Sendable {
     }
     parts += lag.regions.filter { !$0.isCurrent && $0.ageSeconds == nil }.map { "\($0.name) unknown" }
     parts += sentences.lacking.map { "\($0) is missing messages" }
+    if let copy = findings.copies.first?.headline { parts.append(copy) }
     if let election = findings.autoFailoverHeadline { parts.append(election) }
     if let clients = findings.headline(of: .missingClients) { parts.append(clients) }
     if let stalled = findings.stalledTopics.first?.headline { parts.append(stalled) }

@@ -40,7 +40,9 @@ struct LagSentences {
   }
 
   /// The lines below the headline.
-  var summary: [String] { findings.with(.report, .silentSource).map(\.text) + certificates + exposure }
+  var summary: [String] {
+    findings.with(.report, .silentSource).map(\.text) + certificates + exposure + [lag.auditSentence].compactMap { $0 }
+  }
 
   var certificates: [String] {
     findings.with(.certificate, .certificateRenewal).atLeast(.warning).compactMap(\.headline)
@@ -88,6 +90,8 @@ struct LagSentences {
   }
 
   var backups: [String] { limited(findings.with(.backup)) { ["BACKUP: \($0.sentences)"] } }
+
+  var copies: [String] { limited(findings.copies) { ["COPY: \($0.sentences)"] } }
 
   var messageIDs: [String] { limited(findings.with(.messageIDs)) { ["MESSAGE IDS: \($0.sentences)"] } }
 

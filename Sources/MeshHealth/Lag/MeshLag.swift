@@ -112,6 +112,8 @@ public struct MeshLag: Sendable, Equatable {
   var routes: [Route] = []
   var epochShortages: [EpochShortage] = []
   var renumberings: [Renumbering] = []
+  var copies: [CopyHealth] = []
+  var audits: [LinkAudit] = []
   var autoFailover: [AutoFailoverHealth] = []
   var blockedRelays: [BlockedRelay] = []
   var destinationGaps: [DestinationGaps] = []
@@ -155,6 +157,8 @@ public struct MeshLag: Sendable, Equatable {
       // A Pulsar cluster reports no link of its own.
       copy.refusedReplicators = refusedReplicators.filter { Set([$0.from, $0.to]) == [link.from, link.to] }
       copy.autoFailover = autoFailover.filter { $0.voters.contains(link.from) && $0.voters.contains(link.to) }
+      copy.copies = copies.filter { $0.region == link.to }
+      copy.audits = audits.filter { $0.from == link.from && $0.to == link.to }
       copy.backups = []
       copy.renumberings = []
       copy.notices = notices.filter { $0.region == link.to }
@@ -165,6 +169,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.namespaces.removeAll { $0.lag.namespace != namespace }
       copy.routes.removeAll { $0.namespace != namespace }
       copy.renumberings.removeAll { $0.namespace != namespace }
+      copy.copies.removeAll { $0.namespace.description != namespace }
       copy.epochShortages.removeAll { $0.namespace != namespace }
       copy.autoFailover.removeAll { $0.namespace != namespace }
       copy.losses.removeAll { $0.namespace != namespace }

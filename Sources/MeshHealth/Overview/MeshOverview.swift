@@ -38,6 +38,8 @@ package struct MeshOverview: Encodable {
   let autoFailover: AutoFailoverOverview?
   let backups: BackupOverview?
   let risk: String
+  /// When the copies were last checked.
+  let audit: String?
   let problems: [MeshProblem]
 
   /// - Parameter tenants: those that the caller administers; nil if the caller may observe the whole mesh.
@@ -64,6 +66,7 @@ package struct MeshOverview: Encodable {
     autoFailover = AutoFailoverOverview(lag.autoFailover)
     backups = BackupOverview(lag.backups)
     risk = RiskSentence(lag: lag, regions: regions, statuses: view.currentStatuses).text
+    audit = lag.auditSentence
     problems = MeshProblem.all(in: findings)
   }
 }

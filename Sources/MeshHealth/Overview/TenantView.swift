@@ -36,6 +36,7 @@ struct TenantView {
     for index in lag.regions.indices { lag.regions[index].certificates = nil }
     lag.losses = all.losses.filter { shows($0.namespace) }
     lag.notices = all.notices.filter { shows($0.namespace) }
+    lag.copies = all.copies.filter { shows($0.namespace.description) }
     lag.renumberings = all.renumberings.filter { shows($0.namespace) }
     lag.epochShortages = all.epochShortages.filter { shows($0.namespace) }
     lag.autoFailover = all.autoFailover.filter { shows($0.namespace) && $0.voters.contains(region) }

@@ -1,4 +1,5 @@
 import Catalog
+import Failover
 import Statistics
 
 /// What a region reports about itself to the other regions of its mesh.
@@ -32,6 +33,10 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var isClosed: Bool?
   /// Some of the namespaces that have an unfinished restore. Nil if there are none.
   package var restoring: [String]?
+  /// The namespaces of which the region may lack messages, those in doubt first. Nil if there are none.
+  package var copies: [CopyHealth]?
+  /// Nil if it audits no other region.
+  package var copyChecks: [CopyCheck]?
   /// The failovers to this region whose clients have not all arrived. Nil if there are none.
   package var missingClients: [ClientArrival]?
   /// Nil if the region votes on no namespace.
@@ -58,6 +63,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     var names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
     names += report.links.flatMap { $0.gapsByNamespace ?? [] }.compactMap(\.namespace)
     names += restoring ?? []
+    regions += (copies ?? []).map(\.region)
     regions += (missingClients ?? []).map(\.region) + namespaces.compactMap(\.active?.region)
     for vote in votes ?? [] {
       regions += vote.policy.voters + [vote.activeRegion]
@@ -123,6 +129,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     quorums = quorums.map { Array($0.prefix(max(1, limit))) }
     blockedRelays = blockedRelays.map { Array($0.prefix(max(1, limit))) }
     missingClients = missingClients.map { Array($0.prefix(max(1, limit))) }
+    copies = copies.map { Array($0.prefix(max(1, limit))) }
     backups = backups.map { Array($0.prefix(max(1, limit))) }
     votes = votes.map { Array($0.sorted { $0.urgency > $1.urgency }.prefix(max(1, limit))) }
     // A part of the list would look like all of it.

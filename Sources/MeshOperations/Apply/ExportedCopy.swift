@@ -10,7 +10,7 @@ struct ExportedCopy {
     return [
       table.replicationClusters.facts, table.relay.facts, table.policySync.facts, table.backlogQuotaMap.facts,
       table.authPolicies.facts, table.properties.facts, table.home.facts, table.migrated.facts, table.epochTrail.facts,
-      table.clientMove.facts, table.refilled.facts, table.seriesEnrolment.facts,
+      table.clientMove.facts, table.refilled.facts, table.seriesEnrolment.facts, table.copyRecord.facts,
     ] + DeclaredPolicy.all.map(\.facts)
   }()
   private static let namespaceKeys: Set<String?> = Set(covered.map(\.namespace?.key))

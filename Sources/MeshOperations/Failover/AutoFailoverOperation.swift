@@ -108,7 +108,14 @@ package struct AutoFailoverOperation: MeshOperation {
       case .choose(let choice, let active):
         try await choose(choice, active: active).forEach(progress)
         try await run.awaitStandby()
-      case .enrol(let policy, let active): try await run.enrol(policy, active: active)
+      case .enrol(let policy, let active):
+        let survey: FailoverSurvey = try await plan.mesh.survey(of: namespace, around: active)
+        for standby in policy.regions where standby != active {
+          for check in await plan.mesh.audit(namespace, in: standby, survey) {
+            if let reason = check.reason { progress("Not checked: \(check.subject) (\(reason))") }
+          }
+        }
+        try await run.enrol(policy, active: active)
       case .configure(let policy, let active): try await run.configure(policy, active: active)
       case .awaitStandby: try await run.awaitStandby()
       }

@@ -34,14 +34,21 @@ package struct RefillOperation: MeshOperation {
       target: proposal.plan.order.region, regions: proposal.regions)
     coordinator.stallTimeout = stallTimeout
     coordinator.onProgress = { progress($0) }
+    let check = RefillCheck(request: request, proposal: proposal)
+    let missing: [String]
     do {
       try await proposal.setup.apply()
+      if proposal.plan.refusal == nil { try await check.begin() }
       let notes: [String] = try await coordinator.run(proposal.plan)
-      return try await notes + regionalPolicies(after: proposal) + openIfComplete(after: proposal)
+      missing = try await check.conclude()
+      if missing.isEmpty {
+        return try await notes + regionalPolicies(after: proposal) + openIfComplete(after: proposal)
+      }
     } catch {
       let isSuperseded: Bool = (error as? FailoverError)?.kind == .superseded
       throw MeshError(lines: ["\(error)"] + (isSuperseded ? [] : [proposal.unfinished]))
     }
+    throw MeshError(lines: missing)
   }
 
   /// No other region knows which of them the target had.

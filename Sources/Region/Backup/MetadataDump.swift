@@ -32,7 +32,7 @@ package struct MetadataDump: Sendable {
       RosterStore.root, RegionKeys.owners, RegionKeys.loads, RegionKeys.settings, "/region/health",
       "/ledgers/underreplicated/locks/",
       "/ledgers/underreplicated/auditor", ReportStore.peers, ActionRuns.keys, RegionKeys.authorities,
-      DecisionJournal.prefix, VerifierReport.prefix, ElectorSeat.key, IdlePageRange.root,
+      DecisionJournal.prefix, VerifierReport.prefix, ElectorSeat.key, IdlePageRange.root, RegionLineage.key,
     ]
   /// How far a restored counter jumps: the region has gone on counting since the dump.
   private static let leap: Int64 = 1 << 20

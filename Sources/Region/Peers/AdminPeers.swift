@@ -41,7 +41,8 @@ package struct AdminPeers: BrokerPeers {
       case .names, .stats, .loan: .seconds(5)
       case .topic, .transactions, .backup: .seconds(30)
       case .elector(let request): request.timeout
-      case .failover(_, .settle), .failover(_, .facts), .refill, .refreshLease, .glance, .presence: .seconds(15)
+      case .failover(_, .settle), .failover(_, .facts), .refill, .refreshLease, .glance, .presence, .copies:
+        .seconds(15)
       case .standbys: StandbyQuestion.longestWait
       case .finish, .finishGlobalDeletions, .failover: .seconds(600)
       }

@@ -1,6 +1,7 @@
 import Broker
 import Catalog
 import EventLoops
+import Failover
 import GeoReplication
 import MeshHealth
 import Statistics
@@ -13,6 +14,7 @@ package final class MeshReporter: MeshReporting {
     var survey: TopicSurvey.Result
     var book: ReportBook.Contents
     var load: RegionLoad?
+    var copyChecks: [CopyCheck]?
   }
 
   /// How often metadata is read for what other brokers have stored.
@@ -102,7 +104,7 @@ package final class MeshReporter: MeshReporting {
       book: contents, linked: Dictionary(linked) { first, _ in first }, unreachable: unreachable.withLockedValue { $0 })
     return Part(
       survey: isRoutine ? await survey.runUnlessCalm(context) : await survey.run(context), book: contents,
-      load: load.current)
+      load: load.current, copyChecks: broker.copyChecks)
   }
 
   // MARK: MeshReporting
@@ -200,6 +202,8 @@ package final class MeshReporter: MeshReporting {
     status.removeInboundGaps(reportedBy: own.book.statuses.filter(\.isFresh).map(\.status))
     status.markAcceptedGaps(others: own.book.statuses.map(\.status))
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
+    status.copies = namespaces.copies
+    status.copyChecks = ([own] + parts).compactMap(\.copyChecks).first { !$0.isEmpty }
     status.restoring = namespaces.restoring
     // The replicators of a restored topic start when it opens.
     status.unservedCursors = surveys.flatMap(\.unservedCursors).filter {

@@ -12,6 +12,7 @@ final class NamespaceStates: Sendable {
     var destinations: Set<String>
     var withheld: [NamespaceName: [String: WithholdingCause]]
     var restoring: [NamespaceName]
+    var copies: [CopyHealth]
     var states: [NamespaceName: NamespaceState] = [:]
   }
 
@@ -25,6 +26,9 @@ final class NamespaceStates: Sendable {
 
   /// See ``RegionStatus/restoring``.
   var restoring: [String]? { withCache { $0.restoring.isEmpty ? nil : $0.restoring.prefix(20).map(\.description) } }
+
+  /// See ``RegionStatus/copies``.
+  var copies: [CopyHealth]? { withCache { $0.copies.isEmpty ? nil : $0.copies } }
 
   /// - Parameter others: the other regions, which know what they replicate here.
   func all(others: [RegionStatus], surveys: [TopicSurvey.Result]) -> [NamespaceState] {
@@ -65,7 +69,15 @@ final class NamespaceStates: Sendable {
     return Cache(
       revision: revision, replicated: replicated, destinations: Set(plans.flatMap(\.remoteClusters)),
       withheld: broker.policies.withheldRegions(),
-      restoring: broker.policies.namespaces().filter { broker.policies.cachedPolicies(for: $0)?.restore != nil })
+      restoring: broker.policies.namespaces().filter { broker.policies.cachedPolicies(for: $0)?.restore != nil },
+      copies: broker.policies.namespaces().compactMap(health).sorted { $0.isInDoubt && !$1.isInDoubt })
+  }
+
+  private func health(of name: NamespaceName) -> CopyHealth? {
+    let (policies, local): (NamespacePolicies?, String) = (
+      broker.policies.cachedPolicies(for: name), broker.policies.localCluster
+    )
+    return CopyHealth(policies?.copyRecord, of: name, in: local, isActive: policies?.home?.region == local)
   }
 
   private func describe(_ name: NamespaceName) -> NamespaceState {

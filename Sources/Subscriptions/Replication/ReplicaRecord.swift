@@ -44,7 +44,7 @@ struct ReplicaRecord: Hashable, Sendable {
   /// Local positions after `translated` that the cursor passed without an acknowledgement.
   private var expired: SpanSet = SpanSet()
   /// Whether the cursor has ever passed a message that another region's copy may still need.
-  private var hasPassedUnacknowledged: Bool = false
+  private(set) var hasPassedUnacknowledged: Bool = false
   /// An unresolved start is not later than this.
   private var startLimit: OriginVector?
 

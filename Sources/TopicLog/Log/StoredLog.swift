@@ -73,6 +73,8 @@ public struct StoredLog: Sendable {
     chain.segments.last { $0.entries > 0 }.map { Position(ledgerID: $0.ledgerID, entryID: $0.entries - 1) }
   }
 
+  package func entry(after position: Position) -> Position? { chain.first(after: position) }
+
   /// Bytes of payload in the log.
   public var totalSize: Int64 { chain.totalSize }
 

@@ -12,8 +12,6 @@ final class TopicFence: @unchecked Sendable {
   private var trail: EpochTrail?
   /// Whether the ``EpochEntry`` of the current epoch is durable.
   private(set) var hasEntered: Bool = false
-  /// The latest epoch in which the log was seen to be empty. Not stored, so nil proves nothing.
-  private(set) var emptyInEpoch: Int?
   var isSavingWithdrawal: Bool = false
   private var entering: Task<Void, any Error>?
   /// The regions whose entries are rejected: while they are held, and until their cut is durable.
@@ -24,7 +22,9 @@ final class TopicFence: @unchecked Sendable {
     guard next >= home else { return }
     if (next.epoch, next.sinceMs) != (home.epoch, home.sinceMs) {
       hasEntered = EpochEntry.isSaved(for: next, in: topic.progressCursor.properties)
-      if topic.lifecycle.pendingAppends == 0, topic.log.lastConfirmed == .earliest { emptyInEpoch = next.epoch }
+      if topic.lifecycle.pendingAppends == 0, topic.log.lastConfirmed == .earliest {
+        topic.progressCursor.properties[.emptyEpoch] = Int64(next.epoch)
+      }
       // No ledger of the active region then spans two epochs.
       if next.region == topic.localCluster { topic.log.endLedger() }
       NumberingKeeper.follow(next, in: topic)

@@ -36,6 +36,10 @@ package struct TopicLoader: Sendable {
     get { services.transactionReporter.withLockedValue { $0 } }
     nonmutating set { services.transactionReporter.withLockedValue { $0 = newValue } }
   }
+
+  package func setRestoreInquiry(_ inquiry: (any RestoreInquiry)?) {
+    services.restoreInquiry.withLockedValue { $0 = inquiry }
+  }
   package let storage: StorageQueue
   private let services: TopicServices
   package let logger: Logger

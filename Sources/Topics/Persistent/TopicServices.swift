@@ -16,6 +16,7 @@ final class TopicServices: Sendable {
   let deletions: GlobalDeletionStore
   let leases: NamespaceLeases = NamespaceLeases()
   let publishTimes: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
+  let restoreInquiry: NIOLockedValueBox<(any RestoreInquiry)?> = NIOLockedValueBox(nil)
   let transactionReporter: NIOLockedValueBox<(any TransactionReporter)?> = NIOLockedValueBox(nil)
 
   init(

@@ -146,6 +146,9 @@ extension Topic {
         isDone: topic.writer.pushedCounters.localMessages == topic.localCounters.messages)
       if topic.transactions.hasLocalUndecided { (answer.isDone, answer.problem) = (false, "a transaction is open") }
       for region in regions where topic.localCounters.messages > 0 {
+        // A copy that has gone back in time opens no stream, and needs none if the region had confirmed all of it.
+        let replicator = topic.runningReplicators[region] as? any DrainableReplicator
+        if replicator?.isContradicted == true, replicator?.unconfirmedBacklog?.messages == 0 { continue }
         topic.addBacklog(to: region, through: .latest, &answer)
       }
       return answer

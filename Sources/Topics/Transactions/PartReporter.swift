@@ -94,7 +94,7 @@ final class PartReporter: @unchecked Sendable {
       (part.awaitsInputs, part.enteredEpoch, part.destinations) = (desk.buffer.awaitsInputs(id), entered, destinations)
       if open.origin == nil, !open.role.text.isEmpty, desk.gate.lacksReach(of: id) { part.lacksReach = true }
       if open.origin != nil { part.arrivedAtMs = open.first.storedAtMs }
-      part.emptyInEpoch = topic.fence?.emptyInEpoch
+      part.emptyInEpoch = topic.progressCursor.properties[.emptyEpoch].map { Int($0) }
       if let marker: OpenPart.Marker = open.marker {
         // A region that the marker does not count never completes it, and asks the one that wrote it.
         part.marker = TransactionPart.Marker(

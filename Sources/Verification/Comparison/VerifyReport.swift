@@ -63,9 +63,13 @@ package struct VerifyReport: Encodable, Sendable {
     package let region: String?
     package let topic: TopicName?
     package let reason: String
+    /// Whether a request has failed, as opposed to there being nothing to compare.
+    package let isFailure: Bool
 
-    package init(region: String?, topic: TopicName? = nil, reason: String) {
-      (self.region, self.topic, self.reason) = (region, topic, reason)
+    private enum CodingKeys: String, CodingKey { case region, topic, reason }
+
+    package init(region: String?, topic: TopicName? = nil, reason: String, isFailure: Bool = false) {
+      (self.region, self.topic, self.reason, self.isFailure) = (region, topic, reason, isFailure)
     }
   }
 

@@ -20,7 +20,6 @@ struct Breach: CustomStringConvertible {
   let text: String
   /// What had damaged the messages that it is about or, if it names none, any region.
   let causes: [Action]
-  var isAboutTransaction: Bool = false
 
   var description: String {
     "\(kind)\(causes.isEmpty ? "" : " after \(causes.map(\.name).joined(separator: "+"))"): "

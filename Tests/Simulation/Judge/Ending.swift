@@ -20,6 +20,7 @@ struct Ending {
   func run() async throws {
     guard try await reachOK() else { return }
     if let waiting = workload.unfinished { return judge.report(.service, "health says OK, but \(waiting)") }
+    judge.isPromised = true
     do {
       try await sites.disturb(loseRegion)
       try await FinalReading(judge: judge, workload: workload, sites: sites).run()
@@ -42,7 +43,9 @@ struct Ending {
       }
       stage.note("HEALTH \(problems.isEmpty ? "OK" : "\(problems.map(\.lines))")")
       if problems.isEmpty { return true }
-      if let alarm = problems.first(where: { $0.code == .gap || $0.code == .loss }), judge.damage.isEmpty {
+      if let alarm = problems.first(where: {
+        [.gap, .loss, .discards].contains($0.code) || $0.code == .doubt && !$0.remedy.hasPrefix("Wait")
+      }), judge.damage.isEmpty {
         judge.report(.falseAlarm, "\(alarm.lines)")
       }
       await sites.disturb { await remedies.apply(to: problems) }

@@ -4,7 +4,7 @@ enum Excuse: String, CaseIterable {
   case lastCopy
   /// It was within the lag that its region reported before it was lost.
   case reportedLag
-  /// An operator discarded it in a region that was serving clients.
+  /// An operator discarded it in a region that was serving clients, or took over before the warning was heeded.
   case discarded
   case retention
   /// It was resent without deduplication.

@@ -12,6 +12,8 @@ final class Judge: @unchecked Sendable {
   private(set) var damage: [Promise.Damage] = []
   /// How many forced failovers may still take effect.
   var forcedFailovers: Int = 0
+  /// Whether health has given its final OK.
+  var isPromised: Bool = false
   private let sites: Deployment
 
   init(_ sites: Deployment) {
@@ -25,8 +27,7 @@ final class Judge: @unchecked Sendable {
   func report(_ kind: Breach.Kind, _ text: String, about subjects: [Promise] = []) {
     let causes: [Action] = (subjects.isEmpty ? damage : subjects.flatMap(\.damage)).map(\.action)
     let breach = Breach(
-      kind: kind, text: text, causes: Action.all.filter(causes.contains),
-      isAboutTransaction: subjects.contains { $0.transaction != nil })
+      kind: kind, text: text, causes: Action.all.filter(causes.contains))
     guard
       !breaches.contains(where: {
         $0.kind == kind && $0.causes == breach.causes && KnownIssue($0) == KnownIssue(breach)
@@ -44,6 +45,8 @@ final class Judge: @unchecked Sendable {
   /// Whether the policies let a region trim it.
   func isBeyondRetention(_ message: Promise) -> Bool {
     guard message.isConsumed else { return false }
+    // Each region has its own retention, and the audit looks only at what subscriptions need.
+    if isPromised, message.isDiscarded(in: sites.active) { return true }
     let skew: TimeAmount = .milliseconds(sites.mesh.history.lives.map(\.clockErrorMs).reduce(0, +))
     return mix.has(.noRetention)
       || mix.has(.finiteRetention) && stage.now + skew >= message.createdAt + .seconds(60 * Int64(Mix.retentionMinutes))
@@ -100,6 +103,7 @@ final class Judge: @unchecked Sendable {
     for message in messages where !message.attempts.isEmpty {
       let isUnsettled: Bool = message.transaction?.isSettled == false
       if isUnsettled, message.topic == Mix.foreignTopic { message.lossExcuse = .severalNamespaces }
+      if !isPromised, message.isDiscarded(in: sites.active) { message.lossExcuse = message.lossExcuse ?? .discarded }
       guard sites.home.takeover != nil else { continue }
       if isUnsettled || !message.hasReceipt || !sites.regions.allSatisfy({ holdings.hasStored(message, in: $0) }) {
         leaveBehind(message)
@@ -156,7 +160,13 @@ final class Judge: @unchecked Sendable {
 
   /// Whether a rule lets a region's log lack the message.
   func excusesAbsence(of message: Promise) -> Bool {
-    excuses(
+    // It was replicated after all.
+    if message.lossExcuse == .lastCopy,
+      holders(of: message).contains(where: { one in !message.damage.contains { $0.region == one.name } })
+    {
+      message.lossExcuse = nil
+    }
+    return excuses(
       message,
       by: message.lossExcuse ?? message.transaction?.voidExcuse ?? (isBeyondRetention(message) ? .retention : nil))
   }

@@ -42,6 +42,8 @@ final class Promise: CustomStringConvertible, @unchecked Sendable {
 
   var description: String { "message \(number) on \(topic.namespace.localName)/\(topic.localName)" }
 
+  func isDiscarded(in region: RegionLife) -> Bool { damage.last { $0.region == region.name }?.action.isDiscard == true }
+
   /// Whether its producer was told that consumers will get it.
   var isDue: Bool { transaction.map { $0.answer == .committed } ?? hasReceipt }
 }

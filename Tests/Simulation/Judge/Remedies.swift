@@ -65,6 +65,13 @@ final class Remedies: @unchecked Sendable {
         try? TopicName(String($0.prefix { $0 != " " })).partitionedTopic
       }
       return (says("--replace") ? topics.map { .replace($0, target) } : []) + [.acceptGaps(from: region, to: target)]
+    case .doubt, .discards:
+      let named: [TopicName] = workload.topics.filter { topic in
+        finding.text.split { $0 == " " || $0 == "," }.contains("\(topic)"[...])
+      }
+      guard says("--replace") else { return says("replication refill") ? [.refill(region)] : [] }
+      let last: [Remedy] = says("rebuild it") ? [.rebuild(region)] : says("catch up") ? [.consumeBacklog] : []
+      return named.map { .replace($0.partitionedTopic, region) } + last
     case .pause: return sites.members.filter { says("--to \($0)") }.map { .resume(from: region, to: $0) }
     case .closed: return [.refill(region)]
     case .restore: return [.abandonRestore(region)]

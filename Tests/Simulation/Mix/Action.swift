@@ -42,6 +42,9 @@ enum Action: Equatable {
 
   var isWork: Bool { if case .work = self { true } else { false } }
 
+  /// Whether it removes messages as a policy would, which delays no failover.
+  var isDiscard: Bool { if case .mistake(let kind) = self { kind != .deleteTopic } else { false } }
+
   var needs: [Mix.Feature] {
     switch self {
     case .work(.commit), .work(.abort): [.transactions]

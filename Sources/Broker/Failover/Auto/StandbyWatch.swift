@@ -95,14 +95,21 @@ final class StandbyWatch: Sendable {
     }
     var findings: StandbyFindings = await askAll(
       .survey(candidates: review.candidates), about: review.candidates, within: Self.surveyTimeout)
-    for (namespace, checked) in broker.elector.notes.readiness {
-      findings.incomplete.formUnion(checked.incomplete.keys.map { Standby(namespace: namespace, region: $0) })
-    }
+    let doubted: Set<Standby> = Set(
+      broker.elector.notes.readiness.flatMap { namespace, checked in
+        checked.incomplete.keys.map { Standby(namespace: namespace, region: $0) }
+      }
+    ).subtracting(findings.incomplete)
+    findings.incomplete.formUnion(doubted)
     let roster: StandbyRoster = state.withLockedValue { $0.roster }
     for standby in findings.incomplete.union(review.voteless).union(cutOff(in: roster)).filter(roster.isEligible)
       .sorted()
     {
       await broker.elector.report(.incomplete(standby: standby.region), in: standby.namespace)
+      // The invitation keeps a standby that still confirms new messages in the quorum.
+      if doubted.contains(standby) {
+        await broker.elector.report(.close(standby: standby.region), in: standby.namespace)
+      }
     }
     for standby in (findings.lagging ?? []).filter(roster.isEligible).sorted() {
       await broker.elector.report(.lagging(standby: standby.region), in: standby.namespace)

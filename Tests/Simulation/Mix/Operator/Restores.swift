@@ -99,8 +99,13 @@ struct Restores: Sendable {
     for message in all { message.lossExcuse = .discarded }
     workload.restartReaders(of: topic)
     let path: String = AdminClient.path(of: topic) + (sites.mix.partitions(of: topic).count > 1 ? "/partitions" : "")
-    try await commands.send("DELETE", path, query: ["force": "true", "allRegions": "true"], in: source.name)
-    try await commands.repeating {
+    do {
+      try await commands.send("DELETE", path, query: ["force": "true", "allRegions": "true"], in: source.name)
+    } catch let refusal as AdminClientError where refusal.status ?? 500 < 500 {
+      for message in saved where judge.holdings.holds(message, in: source) { message.lossExcuse = nil }
+      throw refusal
+    }
+    try await commands.repeating(for: .seconds(180)) {
       try await commands.run("restore \(topic.localName)") {
         var request = RestoreRequest()
         (request.series, request.atMs, request.topics) = (status.series, status.windowEndMs, [topic.localName])

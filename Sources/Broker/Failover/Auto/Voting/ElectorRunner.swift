@@ -32,6 +32,9 @@ final class ElectorRunner: @unchecked Sendable {
   private var changedVotes: Set<NamespaceName> = []
   /// The terms in which lost votes are being replaced. The elector takes that for an `enable`.
   private var overruling: [NamespaceName: Term] = [:]
+  /// The revision of the policies whose doubts the elector knows.
+  private var policyRevision: UInt64?
+  private var doubts: [String: Bool] = [:]
   private(set) var isStopped: Bool = false
 
   /// Reads and fences the votes. The broker must lead already.
@@ -39,6 +42,7 @@ final class ElectorRunner: @unchecked Sendable {
   init(_ parts: Parts, leads: @escaping @Sendable () -> Bool) async throws {
     let context: BrokerContext = parts.context
     let entries: [NamespaceName: StoredVotes.Entry] = try await context.votes.load()
+    try await context.lineage.loadMarks()
     (self.parts, self.leads) = (parts, leads)
     journal = try await DecisionJournal(loadedFrom: context.metadata, on: parts.loop, logger: context.logger)
     writer = VoteWriter(over: entries, metadata: context.metadata, votes: context.votes)
@@ -56,12 +60,27 @@ final class ElectorRunner: @unchecked Sendable {
   // MARK: Events
 
   func handle(_ event: ElectionEvent<NamespaceHome>) {
+    followDoubts()
     // Before the check, so that a promise never counts from a time at which another broker may have led.
     let now: BootTime = .now()
     guard isCurrent() else { return }
     let actions: [ElectionAction<NamespaceHome>] = elector.handle(event, at: now)
     parts.board.show(ElectorView(leases: elector.leases, silentVoters: elector.silentVoters), while: leads)
     for action in actions { perform(action) }
+  }
+
+  private func followDoubts() {
+    let (policies, revision): (PolicyStore, UInt64) = (parts.context.policies, parts.context.policies.revision)
+    guard exchange(&policyRevision, with: revision) != revision else { return }
+    var current: [String: Bool] = [:]
+    for namespace in policies.replicatedNamespaces() {
+      guard let stored = policies.cachedPolicies(for: namespace), let record = stored.copyRecord, record.isInDoubt
+      else { continue }
+      // In a later epoch, an operator has chosen this region despite the doubt.
+      current[namespace.description] =
+        record.restoredInEpoch == stored.home?.epoch ?? 0 && stored.home?.region == policies.localCluster
+    }
+    if exchange(&doubts, with: current) != current { handle(.doubts(current)) }
   }
 
   func receive(_ message: VoterMessage, from sender: String) {

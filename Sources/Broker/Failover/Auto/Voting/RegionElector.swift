@@ -142,7 +142,11 @@ package final class RegionElector: Sendable {
         .notAllowed, "Region \(sender.region) is not joined with \(context.policies.localCluster): run `meridian join`")
     }
     let message: VoterMessage = try ElectionCoding.decode(link, nowMs: WallClock.nowMs())
-    return try await ElectionCoding.encodeReply(ask(.message(message, sender: sender.region)).messages)
+    try await context.lineage.check(link.seen, ofVoter: sender.region)
+    var reply: LinkElection = try await ElectionCoding.encodeReply(
+      ask(.message(message, sender: sender.region)).messages)
+    if let seen = context.lineage.cachedMark(of: sender.region) { reply.seen = seen }
+    return reply
   }
 
   /// The broker that runs the elector; nil for this one.

@@ -60,8 +60,11 @@ final class VoterLinks: Sendable {
     else { return }
     Task(on: loop) { [self] in
       do {
-        let reply: LinkElection = try await messenger.request(ElectionCoding.encode(message), to: voter)
+        var request: LinkElection = try ElectionCoding.encode(message)
+        if let seen = context.lineage.cachedMark(of: voter) { request.seen = seen }
+        let reply: LinkElection = try await messenger.request(request, to: voter)
         state.withLockedValue { $0.mailboxes[voter]?.confirm(number) }
+        try await context.lineage.check(reply.seen, ofVoter: voter)
         let messages: [VoterMessage] = try ElectionCoding.decodeReply(reply, nowMs: WallClock.nowMs())
         if !messages.isEmpty { loop.execute { for message in messages { receive(message) } } }
       } catch {

@@ -1,0 +1,48 @@
+import Ledgers
+import PulsarWire
+
+/// Recognizes the entries of orphaned ledgers that other regions have sent again since the metadata was restored.
+struct ResentEntries {
+  private static let batchSize: EntryID = 64
+
+  private let operations: LedgerOperator
+  /// The first entries of the topic's later ledgers. Each origin has continued from there without a hole.
+  private var starts: [OriginStamp] = []
+
+  init(in ledgers: some Sequence<LedgerID>, _ operations: LedgerOperator) async throws {
+    self.operations = operations
+    var room: EntryID = Self.batchSize
+    for id in ledgers {
+      for entry in 0..<room {
+        do {
+          guard let stored = try await operations.read(id, from: entry, through: entry).first else { break }
+          if let stamp = Self.origin(of: stored) { starts.append(stamp) }
+          room -= 1
+        } catch LedgerError.noSuchEntry, LedgerError.noSuchLedger { break }
+      }
+    }
+  }
+
+  /// The last entry that only the orphan has; -1 if there is none. A ledger can lose only its end.
+  func lastNeeded(of orphan: OrphanedLedger, through last: EntryID) async throws -> EntryID {
+    guard !starts.isEmpty else { return last }
+    for end in stride(from: last, through: 0, by: -Int(Self.batchSize)) {
+      let ids: [EntryID] = Array(max(0, end - Self.batchSize + 1)...end)
+      let entries: [EntryID: LedgerEntry] = try await operations.read(ids, of: orphan)
+      if let needed = ids.last(where: { entries[$0].flatMap(Self.origin).map(isResent) != true }) { return needed }
+    }
+    return -1
+  }
+
+  private func isResent(_ stamp: OriginStamp) -> Bool {
+    starts.contains {
+      ($0.region, $0.incarnation) == (stamp.region, stamp.incarnation)
+        && ($0.ledgerID, $0.entryID) <= (stamp.ledgerID, stamp.entryID)
+    }
+  }
+
+  /// Apache Pulsar never sends a confirmed entry again.
+  private static func origin(of entry: LedgerEntry) -> OriginStamp? {
+    (try? EntryHeader.parse(entry.payload))?.brokerEntryMetadata?.origin.flatMap { $0.incarnation == 0 ? nil : $0 }
+  }
+}

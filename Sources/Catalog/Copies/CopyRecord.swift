@@ -1,0 +1,95 @@
+import EventLoops
+
+/// Whether this region may lack acknowledged messages of a namespace that another region still needs (R23). A value
+/// without I/O. The names are stored, and on the wire.
+package struct CopyRecord: Codable, Hashable, Sendable {
+  private static let mostLostRuns: Int = 4
+
+  /// Changes with everything else. A comparison counts only if it began at the current revision.
+  package internal(set) var revision: Int64 = 0
+  /// The regions that have not yet found the copy complete, after a restore or a refill.
+  package private(set) var awaits: [String] = []
+  /// The failover epoch in which the region noticed that it had gone back in time; nil once that is repaired.
+  package private(set) var restoredInEpoch: Int?
+  /// By the region that has the messages.
+  package private(set) var shortfalls: [String: Shortfalls] = [:]
+  /// When a refill last ended with a comparison.
+  package private(set) var refilledAtMs: Int64?
+  /// Each peer reveals the same restore.
+  private var lostRuns: [Int64] = []
+
+  package init() {}
+
+  package var isRestored: Bool { restoredInEpoch != nil }
+  package var isInDoubt: Bool { !awaits.isEmpty || shortfalls.values.contains(where: \.hasLoss) }
+
+  /// Whether the region should compare at full speed.
+  package func isUrgent(for peer: String) -> Bool { awaits.contains(peer) && shortfalls[peer]?.hasLoss != true }
+
+  package mutating func noteRestore(losing run: Int64, in epoch: Int, peers: Set<String>) {
+    guard !lostRuns.contains(run), !peers.isEmpty else { return }
+    (lostRuns, restoredInEpoch) = (lostRuns.suffix(Self.mostLostRuns - 1) + [run], epoch)
+    awaitComparison(with: peers)
+  }
+
+  package mutating func awaitComparison(with peers: Set<String>) { awaits = peers.union(awaits).sorted() }
+
+  package mutating func add(_ shortfall: Shortfall, heldBy peer: String) {
+    conclude(Shortfalls([shortfall]), isWhole: false, by: peer)
+  }
+
+  package mutating func conclude(_ found: Shortfalls, isWhole: Bool, by peer: String) {
+    let next: Shortfalls = (shortfalls[peer] ?? Shortfalls()).updated(with: found, isWhole: isWhole)
+    shortfalls[peer] = next.isEmpty ? nil : next
+    if isWhole, !next.hasLoss { awaits.removeAll { $0 == peer } }
+    if !isInDoubt { restoredInEpoch = nil }
+  }
+
+  /// A refill has read the copies of `peers`.
+  /// - Parameter topic: nil for the whole namespace.
+  /// - Parameter different: the topics that still lack messages, by a region that has them.
+  package mutating func concludeRefill(
+    of topic: TopicName?, from peers: [String], different: [String: [TopicName]], nowMs: Int64
+  ) {
+    let before: CopyRecord = self
+    refilledAtMs = nowMs
+    for peer in peers {
+      var rest: Shortfalls = topic == nil ? Shortfalls() : shortfalls[peer] ?? Shortfalls()
+      rest.remove { $0 == topic || $0.partitionedTopic == topic }
+      for name in different[peer] ?? [] {
+        rest.add(Shortfall(.different, in: name, last: .init(ledgerID: -1, entryID: -1, storedAtMs: nowMs)))
+      }
+      conclude(rest, isWhole: true, by: peer)
+    }
+    // One topic says nothing about the rest of a restored copy.
+    if topic != nil, before.isRestored { (awaits, restoredInEpoch) = (before.awaits, before.restoredInEpoch) }
+  }
+
+  /// The region no longer sends the namespace here, or cannot compare.
+  package mutating func forget(_ peer: String) { conclude(Shortfalls(), isWhole: true, by: peer) }
+
+  package mutating func acceptLoss() {
+    (awaits, restoredInEpoch) = ([], nil)
+    for peer in shortfalls.keys { shortfalls[peer]?.accept() }
+  }
+}
+
+extension PolicyStore {
+  /// Writes only if `change` has changed the stored record, which it returns.
+  @discardableResult
+  package func updateCopy(of namespace: NamespaceName, _ change: (inout CopyRecord) -> Void) async throws -> CopyRecord
+  {
+    func changed(_ policies: NamespacePolicies) -> CopyRecord? {
+      var record: CopyRecord = policies.copyRecord ?? CopyRecord()
+      change(&record)
+      guard record != policies.copyRecord ?? CopyRecord() else { return nil }
+      // Not a count, which a restore would repeat.
+      record.revision = Chance.number(in: 1...Int64(1) << 52)
+      return record
+    }
+    let present: NamespacePolicies = try await policies(for: namespace)
+    guard changed(present) != nil else { return present.copyRecord ?? CopyRecord() }
+    return try await updateNamespace(namespace) { $0.copyRecord = changed($0) ?? $0.copyRecord }.copyRecord
+      ?? CopyRecord()
+  }
+}

@@ -1,0 +1,94 @@
+/// What this region's copy of a topic lacks, compared with one other region's. The names are stored, and on the wire.
+package struct Shortfall: Codable, Hashable, Sendable {
+  package enum Kind: String, Codable, CaseIterable, Sendable {
+    /// Messages that were published here.
+    case rolledBack
+    /// Messages that only reading finds, so no audit clears it.
+    case different
+    /// The whole topic.
+    case deleted
+    /// Confirmed messages or a subscription, which the other region can send again.
+    case behind
+    /// A subscription has passed messages that are unacknowledged in the active region.
+    case discarded
+    /// Keys of a topic that only the active region has compacted.
+    case keys
+    /// A kind of a later release.
+    case other
+
+    package init(from decoder: any Decoder) throws {
+      self = Kind(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .other
+    }
+
+    /// False for what a policy can cause, which must not prevent a failover.
+    package var isLoss: Bool { self != .discarded && self != .keys }
+  }
+
+  /// An entry in its origin's log.
+  package struct Entry: Codable, Hashable, Sendable {
+    package let ledgerID: Int64
+    package let entryID: Int64
+    package let storedAtMs: Int64
+
+    package init(ledgerID: Int64, entryID: Int64, storedAtMs: Int64) {
+      (self.ledgerID, self.entryID, self.storedAtMs) = (ledgerID, entryID, storedAtMs)
+    }
+  }
+
+  package let topic: TopicName
+  package let kind: Kind
+  /// The last missing entry. The other region's watermark can move past it.
+  package let last: Entry?
+  package var isAccepted: Bool = false
+
+  package init(_ kind: Kind, in topic: TopicName, last: Entry? = nil) {
+    (self.topic, self.kind, self.last) = (topic, kind, last)
+  }
+}
+
+/// The shortfalls that one comparison has found. Its size does not grow with the namespace.
+package struct Shortfalls: Codable, Hashable, Sendable {
+  package static let mostListed: Int = 100
+
+  package private(set) var listed: [Shortfall] = []
+  /// The number of further losses, and how many of those an operator has accepted.
+  private var unlisted: UInt32 = 0
+  private var acceptedUnlisted: UInt32 = 0
+
+  package init(_ all: [Shortfall] = []) { for one in all { add(one) } }
+
+  package var isEmpty: Bool { listed.isEmpty && unlisted == 0 }
+  package var open: [Shortfall] { listed.filter { !$0.isAccepted } }
+  package var openUnlisted: Int { max(0, Int(unlisted) - Int(acceptedUnlisted)) }
+  package var hasLoss: Bool { openUnlisted > 0 || open.contains(where: \.kind.isLoss) }
+
+  /// Replaces an earlier one of the same topic.
+  package mutating func add(_ shortfall: Shortfall) {
+    if let index = listed.firstIndex(where: { $0.topic == shortfall.topic }) { return listed[index] = shortfall }
+    guard listed.count >= Self.mostListed else { return listed.append(shortfall) }
+    guard shortfall.kind.isLoss else { return }
+    if let index = listed.lastIndex(where: { !$0.kind.isLoss }) { return listed[index] = shortfall }
+    unlisted = UInt32(clamping: Int(unlisted) + 1)
+  }
+
+  mutating func remove(where isRepaired: (TopicName) -> Bool) { listed.removeAll { isRepaired($0.topic) } }
+
+  mutating func accept() {
+    for index in listed.indices { listed[index].isAccepted = true }
+    acceptedUnlisted = unlisted
+  }
+
+  /// Keeps what was accepted. A partial comparison only adds.
+  func updated(with found: Shortfalls, isWhole: Bool) -> Shortfalls {
+    var next: Shortfalls = isWhole ? Shortfalls() : self
+    for var one in found.listed {
+      one.isAccepted = listed.contains {
+        $0.isAccepted && ($0.topic, $0.kind, $0.last) == (one.topic, one.kind, one.last)
+      }
+      next.add(one)
+    }
+    next.unlisted = isWhole ? found.unlisted : max(unlisted, found.unlisted, min(next.unlisted, 1))
+    next.acceptedUnlisted = min(acceptedUnlisted, next.unlisted)
+    return next
+  }
+}

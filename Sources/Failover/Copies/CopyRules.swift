@@ -1,0 +1,117 @@
+import Bytes
+import Catalog
+import LogModel
+
+/// Decides what this region's copy of a topic lacks. `theirs` must have been read before `own`. A value without I/O.
+///
+/// Retention moves no watermark, and many entries are not replicated, so it compares with what was confirmed.
+package struct CopyRules {
+  /// What has become of an entry that this region has published.
+  package enum Presence: Sendable {
+    /// The log has it, or has trimmed it.
+    case held
+    /// A younger ledger has its position.
+    case reused
+    /// It precedes the log, which has or has not got such entries back from a refill.
+    case earlier(isRefilled: Bool)
+    case missing
+  }
+
+  /// For the regions' clocks, and for the time that a message takes to arrive.
+  private static let slackMs: Int64 = 10_000
+
+  private let theirs: CopySummary
+  /// Nil if the topic does not exist.
+  private let own: CopySummary?
+  private let record: CopyRecord
+  private let earlier: Shortfall?
+  /// Whether the other region is the active one.
+  package var isStandby: Bool = false
+  package var hasRetention: Bool = true
+
+  package init(_ own: CopySummary?, against theirs: CopySummary, of peer: String, _ record: CopyRecord) {
+    (self.theirs, self.own, self.record) = (theirs, own, record)
+    earlier = record.shortfalls[peer]?.listed.first { $0.topic == theirs.topic }
+  }
+
+  package func loss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
+    let lasting: Shortfall? = lastingLoss(presence)
+    // Accepting one loss must not hide the next.
+    guard lasting == nil || earlier?.isAccepted == true, isBehind else { return lasting }
+    return own == nil && !record.isRestored
+      ? lasting ?? Shortfall(.deleted, in: theirs.topic) : Shortfall(.behind, in: theirs.topic)
+  }
+
+  /// Whether the other region should open its streams, which send what is missing or record a gap.
+  package var needsStreams: Bool { (own != nil || record.isRestored) && (isBehind || lacksSubscription) }
+
+  package var mayLackKeys: Bool { isStandby && theirs.keys == .compacted && own?.keys ?? .compacted != .compacted }
+
+  private func lastingLoss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
+    let isNeeded: Bool =
+      hasRetention || theirs.keys ?? .trimmed != .trimmed || replicated.contains { $0.backlogEntries > 0 }
+    let unread: Shortfall? = earlier.flatMap { $0.kind == .different && $0.last.map(isRetained) == true ? $0 : nil }
+    if let unread, !unread.isAccepted { return unread }
+    for case let entry? in [theirs.received, earlier?.kind == .different ? nil : earlier?.last]
+    where isNeeded && isRetained(entry) {
+      switch own == nil ? .missing : presence(entry) {
+      case .held: continue
+      // A clock that was set back looks the same.
+      case .reused: guard record.isRestored || entry == earlier?.last else { continue }
+      // A refill leaves out entries that no consumer gets, so only reading can judge it.
+      case .earlier(let isRefilled): guard !isRefilled, entry.storedAtMs > record.refilledAtMs ?? .min else { continue }
+      case .missing: break
+      }
+      return Shortfall(own == nil && !record.isRestored ? .deleted : .rolledBack, in: theirs.topic, last: entry)
+    }
+    return unread
+  }
+
+  private func isRetained(_ entry: Shortfall.Entry) -> Bool {
+    theirs.retainsSinceMs.map { $0 &- Self.slackMs <= entry.storedAtMs } ?? false
+  }
+
+  private var isBehind: Bool {
+    if record.isRestored, theirs.isResending || lacksSubscription { return true }
+    guard let confirmed = theirs.confirmed, theirs.retainsSinceMs != nil else { return false }
+    return own?.received.map { $0.position < confirmed } ?? !theirs.allowsDeletion
+  }
+
+  // MARK: Subscriptions
+
+  private var replicated: [CopySummary.Subscription] { theirs.subscriptions.filter { $0.generation != nil } }
+
+  private var copies: [Name: CopySummary.Subscription] {
+    Dictionary((own?.subscriptions ?? []).map { (Name($0.name), $0) }) { $1 }
+  }
+
+  private var lacksSubscription: Bool {
+    guard own != nil || isStandby else { return false }
+    let copies: [Name: CopySummary.Subscription] = copies
+    return replicated.contains { one in
+      copies[Name(one.name)].map { $0.generation ?? .max < one.generation ?? 0 } ?? true
+    }
+  }
+
+  /// The active region's subscriptions that may need what their copies have discarded.
+  package var exposedSubscriptions: [CopySummary.Subscription] {
+    guard isStandby, let own else { return [] }
+    let copies: [Name: CopySummary.Subscription] = copies
+    return replicated.filter { one in
+      guard one.backlogEntries > 0, let copy = copies[Name(one.name)], copy.generation == one.generation,
+        theirs.isLoaded || copy.backlogEntries < one.backlogEntries
+      else { return false }
+      // Equal policies take effect minutes apart.
+      if let bytes = theirs.evictionBytes, own.evictionBytes ?? .max >= bytes, one.backlogBytes >= bytes / 2 {
+        return false
+      }
+      guard let ms = theirs.expiryMs, own.expiryMs ?? .max >= ms, let first = one.first else { return true }
+      return first.ageMs < ms &- Self.slackMs
+    }
+  }
+
+  /// Whether a backlog that begins with `next` has left `message` behind. One region is active in each epoch.
+  package static func hasPassed(_ message: CopySummary.Message, next: CopySummary.Message) -> Bool {
+    next.origin == message.origin ? next.position > message.position : next.epoch > message.epoch
+  }
+}

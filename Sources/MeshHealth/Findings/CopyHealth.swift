@@ -1,0 +1,131 @@
+import Catalog
+import Failover
+
+/// What a region's ``CopyRecord`` has to report about one namespace. It travels in the region's status.
+package struct CopyHealth: Codable, Sendable, Equatable {
+  struct Group: Codable, Sendable, Equatable {
+    let kind: Shortfall.Kind
+    let count: Int
+    let examples: [TopicName]
+  }
+
+  private static let mostExamples: Int = 5
+
+  package let namespace: NamespaceName
+  package let region: String
+  package let isInDoubt: Bool
+  private let isActive: Bool
+  private let isRestored: Bool
+  private let awaits: [String]
+  private let groups: [Group]
+  private let unlisted: Int
+
+  /// Nil if there is nothing to report.
+  package init?(_ record: CopyRecord?, of namespace: NamespaceName, in region: String, isActive: Bool) {
+    guard let record else { return nil }
+    let open: [Shortfall] = record.shortfalls.values.flatMap(\.open)
+    guard record.isInDoubt || !open.isEmpty else { return nil }
+    (self.namespace, self.region, self.isActive) = (namespace, region, isActive)
+    (isInDoubt, isRestored, awaits) = (record.isInDoubt, record.isRestored, record.awaits)
+    unlisted = record.shortfalls.values.map(\.openUnlisted).max() ?? 0
+    groups = Shortfall.Kind.allCases.compactMap { kind in
+      let topics: [TopicName] = Set(open.filter { $0.kind == kind }.map(\.topic)).sorted()
+      return topics.isEmpty
+        ? nil : Group(kind: kind, count: topics.count, examples: Array(topics.prefix(Self.mostExamples)))
+    }
+  }
+
+  package var findings: [Finding] {
+    let listed: [Finding] = groups.map(finding)
+    guard isInDoubt, !groups.contains(where: \.kind.isLoss) else { return listed }
+    guard !awaits.isEmpty else {
+      return [
+        finding(
+          .doubt, "lacks messages of \(namespace) in \(Humanize.counted(unlisted, "more topic"))",
+          remedy: "See `meridian verify \(namespace)`.")
+      ] + listed
+    }
+    let others: String = awaits.joined(separator: " and ")
+    return [
+      finding(
+        .doubt,
+        "may lack messages of \(namespace): its copy has not been compared with \(others)\(isRestored ? "" : " since a refill began")",
+        remedy: "Wait: the brokers compare the copies once they are connected, and no refill is in progress.")
+    ] + listed
+  }
+
+  private func finding(_ group: Group) -> Finding {
+    let more: String = group.count > group.examples.count ? " and \(group.count - group.examples.count) more" : ""
+    let topics: String =
+      group.examples.map(\.description).joined(separator: ", ") + more
+      + (group.kind.isLoss && unlisted > 0 ? ", with \(unlisted) further topics not listed" : "")
+    let one: String? = group.count == 1 ? group.examples.first?.partitionedTopic.description : nil
+    let isPlain: Bool = one?.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) } == true
+    let replace: String = "`meridian replication refill \(isPlain ? one ?? "" : "TOPIC") --region \(region) --replace`"
+    return switch group.kind {
+    case .behind:
+      finding(
+        .doubt, "lacks confirmed messages or subscriptions of \(topics)",
+        remedy: "They are being sent again. If this lasts, check the link.")
+    case .deleted:
+      finding(
+        .doubt, "no longer has \(topics), whose messages another region still has",
+        remedy:
+          "Run `meridian replication refill \(namespace) --region \(region)`, or delete the topic in the other regions too."
+      )
+    case .rolledBack:
+      finding(
+        .doubt, "lacks messages that it published to \(topics)",
+        remedy: "Run \(replace)."
+          + (isRestored
+            ? " If only its metadata was restored, run `meridian ledgers adopt` instead. If its link is blocked, rebuild it: see docs/guides/rebuild-a-region.md."
+            : ""))
+    case .different, .other: finding(.doubt, "lacks messages of \(topics)", remedy: "Run \(replace).")
+    case .discarded:
+      finding(
+        .discards,
+        "has discarded a backlog that the active region still has, so consumers would skip messages of \(topics) after a failover",
+        remedy: "Correct its TTL and backlog quota. Then let the consumers catch up, or run \(replace).")
+    case .keys:
+      finding(
+        .discards, "may lack keys of \(topics), which it has trimmed without compaction", remedy: "Run \(replace).")
+    }
+  }
+
+  private func finding(_ code: Finding.Code, _ text: String, remedy: String) -> Finding {
+    let isRollback: Bool = isRestored && code == .doubt
+    let accept: String = " To go on without them: `meridian accept-loss \(region) --copy \(namespace)`."
+    return Finding(
+      code, isRollback && isActive ? .critical : .warning,
+      of: .init(region: region, to: region, namespace: "\(namespace)"),
+      "\(region) \(isRollback ? "was restored from an older copy, and " : "")\(text)",
+      remedy: remedy + (code == .doubt ? accept : ""),
+      headline: "\(region) may lack messages of \(namespace)")
+  }
+}
+
+/// When one region last compared its topics with another one's.
+struct LinkAudit: Encodable, Sendable, Equatable {
+  let from: String
+  let to: String
+  let ageSeconds: Double?
+  let problem: String?
+
+  static func all(in status: RegionStatus) -> [LinkAudit] {
+    (status.copyChecks ?? []).map { check in
+      let age: Double? = check.checkedAtMs.map { max(0, Double(status.report.asOfMs) - Double($0)) / 1000 }
+      return LinkAudit(from: status.region, to: check.to, ageSeconds: age, problem: check.problem)
+    }
+  }
+}
+
+extension MeshLag {
+  /// About the link that was checked longest ago; nil if no region audits.
+  var auditSentence: String? {
+    guard let oldest = audits.max(by: { $0.ageSeconds ?? .infinity < $1.ageSeconds ?? .infinity }) else { return nil }
+    let start: String =
+      oldest.ageSeconds.map { "Copies were last checked \(Humanize.seconds($0)) ago" }
+      ?? "Copies have not been checked yet"
+    return start + (oldest.problem.map { "; \(oldest.from) cannot check \(oldest.to) (\($0))." } ?? ".")
+  }
+}

@@ -1,0 +1,91 @@
+import AdminClient
+import Catalog
+import EventLoops
+import Failover
+import Verification
+
+/// Puts the target of a refill in doubt, and afterwards compares its messages with those of the sources (R23).
+struct RefillCheck {
+  private static let mostListed: Int = 20
+
+  let request: RefillRequest
+  let proposal: RefillRequest.Proposal
+
+  private var target: String { proposal.plan.order.region }
+  private var sources: [String] { proposal.regions.map(\.name).filter { $0 != target } }
+
+  func begin() async throws { try await tell(RefillComparison(of: request.topic, from: sources)) }
+
+  /// Returns what to tell the operator about missing messages; empty if there are none.
+  func conclude() async throws -> [String] {
+    let missing: [VerifyReport.Difference] = try await compare()
+    var result = RefillComparison(of: request.topic, from: sources)
+    result.different = Dictionary(grouping: missing.prefix(1000), by: \.first.heldBy).mapValues { $0.map(\.topic) }
+    try await tell(result)
+    guard !missing.isEmpty else { return [] }
+    let topics: [String] = Dictionary(grouping: missing, by: \.topic).sorted { $0.key < $1.key }.map { topic, all in
+      "  \(topic): \(all.map(\.messages).reduce(0, +)) that \(all[0].first.heldBy) has"
+    }
+    let rest: [String] = topics.count > Self.mostListed ? ["  and \(topics.count - Self.mostListed) more topics"] : []
+    return ["the refill has ended, but \(target) still lacks messages or keys:"] + topics.prefix(Self.mostListed) + rest
+      + [
+        "History cannot be inserted into a copy. For each topic, run `meridian replication refill TOPIC --region \(target) --replace`. "
+          + "It deletes the copy in \(target), with its message IDs, the positions of its unreplicated subscriptions, and messages that no other region has.",
+        "To go on without them: `meridian accept-loss \(target) --copy \(request.namespace)`.",
+      ]
+  }
+
+  private func compare() async throws -> [VerifyReport.Difference] {
+    var sites: [String: any VerifySite] = [:]
+    for region in proposal.regions {
+      sites[region.name] = try await VerifyRegion(
+        asking: region.client, { _ in region }, about: request.namespace, topic: request.topic, maximumTopics: .max)
+    }
+    var verifier = Verifier(sites: sites)
+    // The refill has waited for all that it covers.
+    verifier.wait = .seconds(1)
+    let report: VerifyReport = try await verifier.verify(proposal.plan.topics.map(\.name))
+    if let failure = report.notCompared.first(where: \.isFailure) {
+      throw MeshError(
+        "failed to compare \(failure.topic?.description ?? "the topics") in \(failure.region ?? target): \(failure.reason)"
+      )
+    }
+    let policies: NamespacePolicies? = try await proposal.regions.first?.get(AdminPath.namespace(request.namespace))
+    return report.differences.filter {
+      $0.region == target && isOwed($0, isShownByActive: $0.first.heldBy == policies?.home?.region)
+    }
+  }
+
+  private func isOwed(_ difference: VerifyReport.Difference, isShownByActive: Bool) -> Bool {
+    // A region that is left out sends its own messages when it returns.
+    guard !request.omitted.contains(difference.origin.region) else { return false }
+    return switch difference.kind {
+    // A source can show a transaction that a failover has made void elsewhere.
+    case .missing, .missingKey: isShownByActive || !mayHaveVoidOutput(difference.topic)
+    case .void: isShownByActive
+    case .changed: true
+    case .gap: difference.reason != "skipped"
+    case .duplicated, .outOfOrder, .stalled, .catchingUp, .differentValue: false
+    }
+  }
+
+  private func mayHaveVoidOutput(_ topic: TopicName) -> Bool {
+    proposal.plan.topics.contains { $0.name == topic && $0.sources.values.contains { $0.mayHaveVoidOutput == true } }
+  }
+
+  private func tell(_ comparison: RefillComparison) async throws {
+    guard let region = proposal.regions.first(where: { $0.name == target }) else { return }
+    do {
+      try await region.client.post(AdminPath.copy(of: request.namespace, "refill"), comparison)
+    } catch {
+      // An earlier release stores no doubt.
+      guard error.status == 404 else { throw region.failure(error) }
+    }
+  }
+}
+
+extension AdminPath {
+  static func copy(of namespace: NamespaceName, _ action: String) -> String {
+    meridian(["namespaces", namespace.tenant, namespace.localName, "copy", action])
+  }
+}

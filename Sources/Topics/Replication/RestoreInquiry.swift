@@ -1,0 +1,14 @@
+import Catalog
+
+/// Tells a restore from a deletion, which look the same to a replication stream.
+package protocol RestoreInquiry: Sendable {
+  /// Whether the other region has gone back in time, and its copy of the namespace is not repaired yet.
+  func isRestored(_ region: String, in namespace: NamespaceName) async throws -> Bool
+  /// The other region has an entry of this one that the log lacks. After a restore, that must be on record before the next
+  /// entry moves the watermark past it.
+  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, heldBy region: String) async throws
+}
+
+extension Topic {
+  package var restoreInquiry: (any RestoreInquiry)? { services.restoreInquiry.withLockedValue { $0 } }
+}

@@ -1,0 +1,117 @@
+import Catalog
+import LogModel
+import TestSupport
+import Testing
+
+@testable import Failover
+
+@Suite(.oneCore) struct CopyRulesTests {
+  private let topic: TopicName
+  private let entry = Shortfall.Entry(ledgerID: 5, entryID: 9, storedAtMs: 1_000_000)
+
+  init() throws { topic = try TopicName("persistent://a/b/t") }
+
+  private var restored: CopyRecord {
+    var record = CopyRecord()
+    record.noteRestore(losing: 1, in: 3, peers: ["us"])
+    return record
+  }
+
+  private func copy(_ change: (inout CopySummary) -> Void = { _ in }) -> CopySummary {
+    var summary = CopySummary(of: topic)
+    summary.retainsSinceMs = 0
+    change(&summary)
+    return summary
+  }
+
+  private func rules(_ own: CopySummary?, _ theirs: CopySummary, _ record: CopyRecord = CopyRecord()) -> CopyRules {
+    var rules = CopyRules(own, against: theirs, of: "us", record)
+    rules.isStandby = true
+    return rules
+  }
+
+  @Test func aCopyMustHaveWhatItConfirmed() {
+    let own = copy { $0.received = entry }
+    #expect(rules(own, copy { $0.confirmed = entry.position }).loss { _ in .held } == nil)
+    let behind = rules(own, copy { $0.confirmed = Position(ledgerID: 5, entryID: 10) })
+    #expect(behind.loss { _ in .held }?.kind == .behind && behind.needsStreams)
+  }
+
+  @Test func onlyARestoreRecreatesAMissingTopic() {
+    var theirs = copy { $0.confirmed = entry.position }
+    #expect(rules(nil, theirs).loss { _ in .missing }?.kind == .deleted && !rules(nil, theirs).needsStreams)
+    #expect(rules(nil, theirs, restored).needsStreams)
+    theirs.allowsDeletion = true
+    #expect(rules(nil, theirs).loss { _ in .missing } == nil)
+    (theirs.allowsDeletion, theirs.retainsSinceMs) = (false, nil)
+    #expect(rules(nil, theirs).loss { _ in .missing } == nil)
+  }
+
+  @Test func anOriginsHoleOutlastsTheWatermarkButNotRetention() throws {
+    var (theirs, record) = (copy { $0.received = entry }, restored)
+    #expect(rules(copy(), theirs).loss { _ in .reused } == nil)
+    #expect(rules(copy(), theirs).loss { _ in .earlier(isRefilled: true) } == nil)
+    let hole = try #require(rules(copy(), theirs, record).loss { _ in .reused })
+    record.add(hole, heldBy: "us")
+    theirs.received = .init(ledgerID: 8, entryID: 0, storedAtMs: 3_000_000)
+    #expect(rules(copy(), theirs, record).loss { $0 == entry ? .missing : .held } == hole)
+    theirs.retainsSinceMs = 2_000_000
+    #expect(rules(copy(), theirs, record).loss { $0 == entry ? .missing : .held } == nil)
+  }
+
+  @Test(arguments: [(60_000, 70_000, false), (60_000, 5000, true), (1000, 70_000, true)] as [(Int64, Int64, Bool)])
+  func aDiscardCountsIfTheActiveRegionWouldKeepIt(ownTTLMs: Int64, ageMs: Int64, counts: Bool) {
+    var backlog = CopySummary.Subscription(name: "s", generation: 0, backlogEntries: 3, backlogBytes: 30)
+    backlog.first = .init(origin: .init(region: "us", incarnation: 1), position: entry.position, epoch: 1, ageMs: ageMs)
+    let own = copy {
+      ($0.expiryMs, $0.subscriptions) = (
+        ownTTLMs, [.init(name: "s", generation: 0, backlogEntries: 0, backlogBytes: 0)]
+      )
+    }
+    #expect(
+      rules(own, copy { ($0.expiryMs, $0.subscriptions) = (60_000, [backlog]) }).exposedSubscriptions.isEmpty != counts)
+  }
+
+  @Test func keysAreAtRiskOnlyAfterTrimmingWithoutCompaction() {
+    let results = [nil, .compacted, .compactedLate, FailoverFacts.Keys.trimmed].map { keys in
+      rules(copy { $0.keys = keys }, copy { $0.keys = .compacted }).mayLackKeys
+    }
+    #expect(results == [false, false, true, true])
+  }
+
+  @Test func onlyAWholeComparisonWithoutLossEndsADoubt() {
+    var record = restored
+    record.conclude(Shortfalls(), isWhole: false, by: "us")
+    record.conclude(Shortfalls(), isWhole: true, by: "ap")
+    record.concludeRefill(of: topic, from: ["us"], different: [:], nowMs: 1)
+    #expect(record.isInDoubt && record.isRestored)
+    record.conclude(Shortfalls([Shortfall(.discarded, in: topic)]), isWhole: true, by: "us")
+    record.noteRestore(losing: 1, in: 3, peers: ["us"])
+    #expect(!record.isInDoubt && !record.isRestored)
+  }
+
+  @Test(arguments: [1, 300]) func anAcceptanceCoversOnlyWhatWasKnown(count: Int) {
+    var (record, found) = (CopyRecord(), Shortfalls((0..<count).map { Shortfall(.deleted, in: topic.partition($0)) }))
+    record.conclude(found, isWhole: true, by: "us")
+    record.acceptLoss()
+    record.conclude(found, isWhole: true, by: "us")
+    #expect(!record.isInDoubt && found.listed.count <= Shortfalls.mostListed)
+    found.add(Shortfall(.deleted, in: topic))
+    record.conclude(found, isWhole: true, by: "us")
+    #expect(record.isInDoubt)
+  }
+
+  @Test(arguments: [false, true]) func aRestoredLineageNeverCatchesUp(restarts: Bool) {
+    var lineage = Lineage()
+    let first = lineage.advance(after: nil, incarnation: 1, newRun: 1)
+    var snapshot = lineage
+    let lost = lineage.advance(after: first, incarnation: 1, newRun: 2)
+    var latest = restarts ? nil : lost
+    for run in Int64(3)...200 {
+      latest = snapshot.advance(after: latest, incarnation: 1, newRun: run)
+      _ = lineage.advance(after: nil, incarnation: 1, newRun: run)
+      #expect(snapshot.hasLost(lost) && !snapshot.hasLost(first) && !lineage.hasLost(lost))
+    }
+    #expect(Lineage().hasLost(first))
+  }
+}

@@ -1,0 +1,169 @@
+"""Copies that lose messages behind the mesh's back are repaired or reported, before a failover relies on them."""
+
+import contextlib
+import os
+import shutil
+
+import pulsar
+import pytest
+from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
+from meridian import Region, eventually, quiet
+
+SETTINGS = {"topicIdleUnloadSeconds": 2, "retentionCheckIntervalInSeconds": 1}
+
+
+@pytest.fixture
+def voters(tmp_path):
+    with Voters(tmp_path, **SETTINGS) as voters:
+        yield voters
+
+
+def publish(drill, topic, numbers, region="us"):
+    with contextlib.closing(drill.voters[region].client()) as client:
+        client.subscribe(f"{drill.namespace}/{topic}", "work").close()
+        producer = client.create_producer(f"{drill.namespace}/{topic}", batching_enabled=False)
+        for number in numbers:
+            producer.send(b"%d" % number)
+
+
+def assert_backlog(drill, region, topic, numbers):
+    with contextlib.closing(drill.voters[region].client()) as client:
+        consumer = client.subscribe(f"{drill.namespace}/{topic}", "work")
+        assert [int(consumer.receive(60_000).data()) for _ in numbers] == list(numbers)
+
+
+def await_unloaded(drill):
+    def loaded(name):
+        lines = drill.voters[name].call("GET", "/metrics").text.splitlines()
+        (count,) = [float(line.split()[1]) for line in lines if line.startswith("meridian_topics_loaded")]
+        return count
+
+    eventually(lambda: not any(map(loaded, drill.voters.regions)), TIMEOUT, 0.5, "the topics unload")
+
+
+def await_lag(drill, text):
+    def check():
+        assert text in (screen := drill.lag()), screen
+        return True
+
+    eventually(check, TIMEOUT, 1, f"lag says: {text}")
+
+
+def take_snapshot(site):
+    site.kill()
+    shutil.copytree(site.directory / "data", site.directory / "snapshot")
+    site.start()
+
+
+def restore_snapshot(site):
+    site.kill()
+    shutil.rmtree(site.directory / "data")
+    (site.directory / "snapshot").rename(site.directory / "data")
+    site.start()
+
+
+def outdate_snapshot(drill, region):
+    publish(drill, "old", range(10))
+    await_unloaded(drill)
+    take_snapshot(drill.voters[region])
+    drill.await_settled("us")
+    publish(drill, "old", range(10, 30))
+    publish(drill, "new", range(20))
+    await_unloaded(drill)
+
+
+def assert_complete(drill, region):
+    assert_backlog(drill, region, "old", range(30))
+    assert_backlog(drill, region, "new", range(20))
+
+
+def test_a_restored_standby_is_not_elected_until_it_has_its_idle_topics_again(voters):
+    with AutoDrill(voters, "standby", "") as drill:
+        outdate_snapshot(drill, "eu")
+        voters.eu.kill()
+        with drill.killed("us"):
+            restore_snapshot(voters.eu)
+            eventually(lambda: "withheld" in drill.decisions("eu"), TIMEOUT, what=f"{WITNESS} reveals the restore")
+            await_lag(drill, "eu was restored from an older copy")
+            assert "restored from an older copy" in drill.cli("failover run", "--to=eu --force --yes", code=1)
+            assert not drill.is_active("eu")
+        drill.await_ok()
+        drill.await_settled("us")
+        await_lag(drill, "Copies were last checked")
+        with drill.killed("us"):
+            assert_complete(drill, drill.await_failover())
+
+
+def test_a_restored_active_region_yields_and_is_repaired(voters):
+    with AutoDrill(voters, "active", "") as drill:
+        outdate_snapshot(drill, "us")
+        restore_snapshot(voters.us)
+        assert_complete(drill, drill.await_failover())
+        await_lag(drill, "lacks messages that it published")
+        assert "lacks messages" in drill.cli("failover plan", "--to=us", code=1)
+        for topic in ("old", "new"):
+            voters.run("replication", "refill", f"{drill.namespace}/{topic}", "--region=us", "--replace", "--yes")
+        drill.await_ok()
+        drill.cli("failover run", "--to=us --yes")
+        assert_complete(drill, "us")
+
+
+def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
+    with AutoDrill(voters, "discards", "") as drill:
+        publish(drill, "t", range(30))
+        voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t/truncate")
+        await_lag(drill, "eu has discarded a backlog")
+        assert drill.state("us")["eligibleStandbys"] == ["eu"]
+        failure = drill.cli("replication refill", "--region=eu --yes", code=1)
+        assert f"{drill.namespace}/t: 30 that us has" in failure and "--replace" in failure
+        eventually(lambda: not drill.state("us")["eligibleStandbys"], TIMEOUT, what="eu is in doubt")
+        publish(drill, "t", [30])
+        voters.run("replication", "refill", f"{drill.namespace}/t", "--region=eu", "--replace", "--yes")
+        drill.await_ok()
+        with drill.killed("us"):
+            assert_backlog(drill, drill.await_failover(), "t", range(31))
+
+
+def test_a_topic_that_a_standby_has_deleted_stops_a_planned_failover(voters):
+    with AutoDrill(voters, "deleted", options=None) as drill:
+        drill.cli("failover run", "--to=us --yes")
+        publish(drill, "t", range(20))
+        await_unloaded(drill)
+        voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t?force=true")
+        assert "eu no longer has" in drill.cli("failover plan", "--to=eu", code=1)
+        assert "eu no longer has" in voters.run("doctor", code=1)
+        assert voters.eu.admin("GET", f"persistent/{drill.namespace}") == []
+        voters.run("accept-loss", "eu", f"--copy={drill.namespace}", "--confirm=eu")
+        drill.cli("failover plan", "--to=eu")
+
+
+@pytest.mark.parametrize("damage", ["remove", "cut", "restore"])
+def test_one_forgetful_bookie_loses_no_acknowledged_message(tmp_path, damage):
+    region, results = Region(tmp_path).start("--bookies=3"), []
+    try:
+        region.stop()
+        bookie = min((tmp_path / "data").rglob("*.journal")).parents[1]
+        shutil.copytree(bookie, tmp_path / "snapshot")
+        region.start("--bookies=3")
+        with contextlib.closing(pulsar.Client(region.url, logger=quiet())) as client:
+            client.subscribe("t", "work").close()
+            producer = client.create_producer("t", batching_enabled=False, block_if_queue_full=True)
+            for number in range(1000):
+                producer.send_async(b"%1500d" % number, lambda result, _: results.append(result))
+            eventually(lambda: results == [pulsar.Result.Ok] * 1000, 60, 0.001, "all receipts arrive")
+        region.kill()
+        newest = max(bookie.rglob("*.journal"))
+        if damage == "remove":
+            newest.unlink()
+        elif damage == "cut":
+            os.truncate(newest, 8192)
+        else:
+            shutil.rmtree(bookie)
+            (tmp_path / "snapshot").rename(bookie)
+        region.start("--bookies=3")
+        assert ("journal is damaged" in (tmp_path / "log").read_text()) == (damage != "restore")
+        with contextlib.closing(pulsar.Client(region.url, logger=quiet())) as client:
+            consumer = client.subscribe("t", "work")
+            assert [int(consumer.receive(60_000).data()) for _ in range(1000)] == list(range(1000))
+    finally:
+        region.stop()
