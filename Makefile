@@ -84,7 +84,7 @@ soak: build ## Run three regions of two brokers under faults and failovers for M
 
 drills: build ## Run the drills of failover and backup; PULSAR_HOME adds the Java client, and MERIDIAN_FRAMEWORKS Go, Rust and Flink
 	@scripts/venv.sh
-	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_failover_drills.py
+	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_failover_drills.py Tests/Interop/test_copy_audit_drills.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -rP -n $(DRILL_WORKERS) --dist load Tests/Interop/test_auto_failover_{drills,sickness}.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q Tests/Interop/test_transactions_drills.py Tests/Interop/test_spark_calls.py Tests/Interop/test_message_id_clients.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s -rs Tests/Interop/test_backup*.py

@@ -15,7 +15,7 @@ import Testing
     world.run(seconds: 40)
     world.command(world.b, .takeOver(acceptsLoss: false))
     world.run(seconds: 5)
-    #expect(world.server == nil && world.decisions(of: "b").contains(.refused(.notEligible)))
+    #expect(world.server == "a" && !world.isFlowing && world.decisions(of: "b").contains(.refused(.notEligible)))
     world.handle(.doubts([:]), at: world.b)
     world.run(seconds: 5)
     #expect(world.server == "b" && world.violation == nil)

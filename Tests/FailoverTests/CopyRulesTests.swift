@@ -72,6 +72,25 @@ import Testing
       rules(own, copy { ($0.expiryMs, $0.subscriptions) = (60_000, [backlog]) }).exposedSubscriptions.isEmpty != counts)
   }
 
+  @Test func theHistoryOfALostOriginCountsAfterARestore() {
+    let theirs = copy { $0.history = [.init(region: "us", incarnation: 7): entry] }
+    var after = rules(copy(), theirs, restored)
+    #expect(rules(copy(), theirs).loss { _ in .held } == nil && after.loss { _ in .held }?.kind == .history)
+    after.ownHistory = theirs.history.mapValues(\.position)
+    #expect(after.loss { _ in .held } == nil)
+  }
+
+  @Test func noAuditClearsWhatARefillCouldNotList() {
+    var record = CopyRecord()
+    record.concludeRefill(of: nil, from: ["us"], different: ["us": (0..<150).map(topic.partition)], nowMs: 1)
+    record.conclude(Shortfalls(), isWhole: true, by: "us")
+    #expect(record.shortfalls["us"]?.openUnlisted == 50)
+    record.concludeRefill(of: nil, from: ["us"], different: [:], nowMs: 2)
+    record.add(Shortfall(.behind, in: topic), heldBy: "us")
+    record.conclude(Shortfalls(), isWhole: false, repaired: [topic], by: "us")
+    #expect(!record.isInDoubt)
+  }
+
   @Test func keysAreAtRiskOnlyAfterTrimmingWithoutCompaction() {
     let results = [nil, .compacted, .compactedLate, FailoverFacts.Keys.trimmed].map { keys in
       rules(copy { $0.keys = keys }, copy { $0.keys = .compacted }).mayLackKeys

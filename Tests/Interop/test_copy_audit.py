@@ -1,6 +1,7 @@
 """Copies that lose messages behind the mesh's back are repaired or reported, before a failover relies on them."""
 
 import contextlib
+import json
 import os
 import shutil
 
@@ -34,9 +35,7 @@ def assert_backlog(drill, region, topic, numbers):
 
 def await_unloaded(drill):
     def loaded(name):
-        lines = drill.voters[name].call("GET", "/metrics").text.splitlines()
-        (count,) = [float(line.split()[1]) for line in lines if line.startswith("meridian_topics_loaded")]
-        return count
+        return f"persistent://{drill.namespace}/" in json.dumps(drill.voters[name].admin("GET", "broker-stats/topics"))
 
     eventually(lambda: not any(map(loaded, drill.voters.regions)), TIMEOUT, 0.5, "the topics unload")
 
@@ -111,17 +110,20 @@ def test_a_restored_active_region_yields_and_is_repaired(voters):
 def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
     with AutoDrill(voters, "discards", "") as drill:
         publish(drill, "t", range(30))
+        # A topic keeps its last ledger.
+        await_unloaded(drill)
+        publish(drill, "t", [30])
         voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t/truncate")
         await_lag(drill, "eu has discarded a backlog")
         assert drill.state("us")["eligibleStandbys"] == ["eu"]
         failure = drill.cli("replication refill", "--region=eu --yes", code=1)
         assert f"{drill.namespace}/t: 30 that us has" in failure and "--replace" in failure
         eventually(lambda: not drill.state("us")["eligibleStandbys"], TIMEOUT, what="eu is in doubt")
-        publish(drill, "t", [30])
+        publish(drill, "t", [31])
         voters.run("replication", "refill", f"{drill.namespace}/t", "--region=eu", "--replace", "--yes")
         drill.await_ok()
         with drill.killed("us"):
-            assert_backlog(drill, drill.await_failover(), "t", range(31))
+            assert_backlog(drill, drill.await_failover(), "t", range(32))
 
 
 def test_a_topic_that_a_standby_has_deleted_stops_a_planned_failover(voters):
@@ -130,6 +132,7 @@ def test_a_topic_that_a_standby_has_deleted_stops_a_planned_failover(voters):
         publish(drill, "t", range(20))
         await_unloaded(drill)
         voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t?force=true")
+        assert "eu no longer has" in drill.cli("failover run", "--to=eu --yes", code=1)
         assert "eu no longer has" in drill.cli("failover plan", "--to=eu", code=1)
         assert "eu no longer has" in voters.run("doctor", code=1)
         assert voters.eu.admin("GET", f"persistent/{drill.namespace}") == []
@@ -137,14 +140,39 @@ def test_a_topic_that_a_standby_has_deleted_stops_a_planned_failover(voters):
         drill.cli("failover plan", "--to=eu")
 
 
+def test_a_second_survivor_that_collects_out_of_order_says_so(tmp_path):
+    with Voters(tmp_path, ("us", "eu", "ap")) as voters, AutoDrill(voters, "order", "") as drill:
+        for region in ("eu", "ap"):
+            publish(drill, f"not-{region}", [0])
+            topic = f"{drill.namespace}/not-{region}"
+            eventually(lambda: voters[region].admin("GET", f"persistent/{topic}/stats")["subscriptions"], TIMEOUT)
+        for region in ("eu", "ap"):
+            voters.run(
+                "replication", "pause", f"{drill.namespace}/not-{region}", f"--to={region}", "--context=us", "--force"
+            )
+        for region in ("eu", "ap"):
+            publish(drill, f"not-{region}", [1])
+        voters.us.kill()
+        winner = drill.await_failover()
+        (other,) = {"eu", "ap"} - {winner}
+        publish(drill, f"not-{other}", [2], winner)
+        drill.cli("failover run", f"--to={other} --force --accept-loss --yes")
+        await_lag(drill, f"{other} has got a lost region's messages")
+        assert "late message" in drill.cli("verify", code=None)
+        topic = f"{drill.namespace}/not-{other}"
+        voters.run("replication", "refill", topic, f"--region={other}", "--replace", "--lost=us", "--yes")
+        assert_backlog(drill, other, f"not-{other}", range(3))
+        assert "out of order" not in drill.lag()
+
+
 @pytest.mark.parametrize("damage", ["remove", "cut", "restore"])
 def test_one_forgetful_bookie_loses_no_acknowledged_message(tmp_path, damage):
-    region, results = Region(tmp_path).start("--bookies=3"), []
+    region, results = Region(tmp_path).start(), []
     try:
         region.stop()
         bookie = min((tmp_path / "data").rglob("*.journal")).parents[1]
         shutil.copytree(bookie, tmp_path / "snapshot")
-        region.start("--bookies=3")
+        region.start()
         with contextlib.closing(pulsar.Client(region.url, logger=quiet())) as client:
             client.subscribe("t", "work").close()
             producer = client.create_producer("t", batching_enabled=False, block_if_queue_full=True)
@@ -160,7 +188,7 @@ def test_one_forgetful_bookie_loses_no_acknowledged_message(tmp_path, damage):
         else:
             shutil.rmtree(bookie)
             (tmp_path / "snapshot").rename(bookie)
-        region.start("--bookies=3")
+        region.start()
         assert ("journal is damaged" in (tmp_path / "log").read_text()) == (damage != "restore")
         with contextlib.closing(pulsar.Client(region.url, logger=quiet())) as client:
             consumer = client.subscribe("t", "work")

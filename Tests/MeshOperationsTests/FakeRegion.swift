@@ -77,6 +77,7 @@ final class FakeRegion: AdminTransport {
       if state.losesActivationAnswer, state.home.region == name { throw CancellationError() }
     case "settle":
       state.home = max(state.home, try PolicyJSON.decode(NamespaceHome.self, from: request.body ?? [], what: "home"))
+    case "audit": return CopyCheck(to: peers[0])
     case "failover": break
     default: return nil
     }

@@ -24,8 +24,8 @@ import Testing
   func anInvalidMixIsRefused(_ text: String) { #expect(throws: Violation.self) { try Mix(text) } }
 
   @Test func aKnownIssueDoesNotHideAnotherBreach() {
-    let known = Breach(kind: .subscription, text: "a", causes: [.mistake(.expire)])
-    #expect("\(Breaches(all: [known]))" == "known issue discardedCopy: subscription after expire: a")
+    let known = Breach(kind: .subscription, text: "a", causes: [.operation(.restoreTopic)])
+    #expect("\(Breaches(all: [known]))" == "known issue hiddenRestore: subscription after restoreTopic: a")
     #expect("\(Breaches(all: [known, Breach(kind: .subscription, text: "b", causes: [])]))" == "subscription: b")
   }
 }

@@ -174,8 +174,10 @@ struct OrphanAdoption: Sendable {
         part.last = end - 1
         part.length = try await length(of: orphan, through: end - 1)
       }
-      if let orphan = part.found.orphan {
-        let resent = try await ResentEntries(in: listed.filter { $0 > part.id }, operations)
+      if let orphan = part.found.orphan, part.last >= 0,
+        try await header(part.last, orphan)?.brokerEntryMetadata?.origin != nil
+      {
+        let resent = try await ResentEntries(in: listed.filter { $0 > part.id }, fences: !isDryRun, operations)
         part.last = try await resent.lastNeeded(of: orphan, through: part.last)
         part.length = try await length(of: orphan, through: part.last)
       }

@@ -9,12 +9,14 @@ struct ResentEntries {
   /// The first entries of the topic's later ledgers. Each origin has continued from there without a hole.
   private var starts: [OriginStamp] = []
 
-  init(in ledgers: some Sequence<LedgerID>, _ operations: LedgerOperator) async throws {
+  /// - Parameter fences: whether to close the ledgers, without which their newest entries cannot be read.
+  init(in ledgers: some Sequence<LedgerID>, fences: Bool, _ operations: LedgerOperator) async throws {
     self.operations = operations
     var room: EntryID = Self.batchSize
-    for id in ledgers {
+    for id in ledgers where room > 0 {
       for entry in 0..<room {
         do {
+          if fences, entry == 0 { _ = try await operations.recover(id) }
           guard let stored = try await operations.read(id, from: entry, through: entry).first else { break }
           if let stamp = Self.origin(of: stored) { starts.append(stamp) }
           room -= 1

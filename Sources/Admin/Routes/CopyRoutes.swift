@@ -2,6 +2,7 @@ import Broker
 import Catalog
 import EventLoops
 import Failover
+import MetadataStore
 
 /// `/meridian/v1/namespaces/{tenant}/{namespace}/copy`: what operations add to the background audit.
 struct CopyRoutes {
@@ -17,6 +18,18 @@ struct CopyRoutes {
       }
       return broker
     }
+  }
+
+  /// A restored region would give a new copy the ledger IDs of the messages that the refill returns.
+  private func skipLostLedgers(of namespace: NamespaceName) async throws {
+    let store: PolicyStore = try broker.policies
+    guard let record = try await store.policies(for: namespace).copyRecord else { return }
+    let limit: Int64 = try await LedgerNumbers.highest(in: store.metadata)
+    guard
+      let last = record.shortfalls.values.flatMap(\.listed).compactMap(\.last?.ledgerID).filter({ $0 > 0 && $0 < limit }
+      ).max()
+    else { return }
+    try await LedgerNumbers.follow(last, in: store.metadata)
   }
 
   func register(_ routes: inout RouteBuilder) {
@@ -40,6 +53,7 @@ struct CopyRoutes {
       guard (refill.different ?? [:]).values.joined().allSatisfy({ $0.namespace == namespace }) else {
         throw PolicyError(.badRequest, "Invalid comparison: expected topics of \(namespace)")
       }
+      if refill.different == nil { try await skipLostLedgers(of: namespace) }
       let known: [String] = try refill.sources.filter { try broker.policies.cachedCluster($0) != nil }
       return try await .json(
         broker.policies.updateCopy(of: namespace) {

@@ -48,6 +48,10 @@ struct JournalReplay {
       try scan(path, first: first, &pass, damaged, visit)
     }
     if let newest = pass.newest.map(\.firstSequence).max(), newest > outcome.files.last ?? 0 {
+      let path: String = directory + "/" + JournalFormat.fileName(first: newest)
+      guard try !environment.files.exists(path) else {
+        throw .damaged(path: path, "the file is not listed in its directory")
+      }
       pass.expected = max(pass.expected, newest)
       lost(
         &pass, directory,

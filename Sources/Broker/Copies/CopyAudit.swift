@@ -104,10 +104,11 @@ package final class CopyAudit: Sendable {
 
   private func hurry(_ urgent: [NamespaceName], in region: String) async {
     let shared: Set<NamespaceName> = Set(namespaces(of: region))
-    _ = await urgent.filter(shared.contains).concurrentMap(atOnce: 4) { [broker] namespace in
+    let problems: [String?] = await urgent.filter(shared.contains).concurrentMap(atOnce: 4) { [broker] namespace in
       var pass = CopyPass(of: namespace, in: region, by: broker)
       return await pass.run()
     }
+    if problems.contains(where: { $0 != nil }) { await pauseUnlessCancelled(for: Self.rest) }
   }
 
   private func renewMarks(of region: String, _ wish: AsyncStream<[NamespaceName]>.Continuation) async {

@@ -21,6 +21,8 @@ enum CopyCall: Codable, Sendable {
     let isUrgent: Bool
     /// Whether the receiver keeps or awaits a result of the caller.
     let needsResult: Bool
+    /// The topics of that result.
+    let listed: [TopicName]
     let isRefilling: Bool
     /// Whether it replicates the namespace to the caller.
     let sendsBack: Bool
@@ -35,7 +37,7 @@ enum CopyCall: Codable, Sendable {
   case standing(seen: Lineage.Mark?)
   case compare(copies: [CopySummary], isThorough: Bool)
   /// Answered with false if the record has changed since that revision.
-  case conclude(found: Shortfalls, isWhole: Bool, revision: Int64)
+  case conclude(found: Shortfalls, isWhole: Bool, repaired: [TopicName], revision: Int64)
 
   /// - Parameter namespace: nil only for `renew`, which needs a direct link.
   func send<Value: Decodable>(to region: String, about namespace: NamespaceName?, from broker: Broker) async throws

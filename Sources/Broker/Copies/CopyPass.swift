@@ -46,7 +46,7 @@ package struct CopyPass {
       return true
     }
     (incarnation, found, problem) = (standing.incarnation, Shortfalls(), nil)
-    var page: [TopicName] = []
+    var (page, repaired): ([TopicName], [TopicName]) = ([], [])
     repeat {
       guard .now() < deadline else {
         problem = "the time limit was reached"
@@ -54,11 +54,12 @@ package struct CopyPass {
       }
       if !standing.isUrgent, pace > .zero, !page.isEmpty { try await pause(for: pace * page.count) }
       page = try await broker.catalog.storedTopics(in: namespace, after: page.last, limit: Self.pageSize)
-      try await compare(page)
+      repaired += try await compare(page).filter(standing.listed.contains)
     } while page.count == Self.pageSize
     var isStored: Bool = true
     if standing.needsResult || !found.isEmpty {
-      isStored = try await send(.conclude(found: found, isWhole: problem == nil, revision: standing.revision))
+      isStored = try await send(
+        .conclude(found: found, isWhole: problem == nil, repaired: repaired, revision: standing.revision))
     }
     // A namespace costs about as much as a few topics.
     if pace > .zero { try await pause(for: pace * (page.count + 4)) }
@@ -69,7 +70,11 @@ package struct CopyPass {
   private func askStanding() async throws -> CopyCall.Standing {
     let own: CopyRecord? = broker.policies.cachedPolicies(for: namespace)?.copyRecord
     func forget() async throws {
-      if own?.awaits.contains(peer) == true { try await broker.policies.updateCopy(of: namespace) { $0.forget(peer) } }
+      // A known loss stays until it is repaired or accepted.
+      guard let own,
+        own.shortfalls[peer]?.listed.allSatisfy({ $0.kind == .behind || !$0.kind.isLoss }) ?? own.awaits.contains(peer)
+      else { return }
+      try await broker.policies.updateCopy(of: namespace) { if $0.revision == own.revision { $0.forget(peer) } }
     }
     do {
       let standing: CopyCall.Standing = try await CopyCall.standing(of: peer, in: namespace, from: broker)
@@ -81,8 +86,9 @@ package struct CopyPass {
     }
   }
 
-  private mutating func compare(_ page: [TopicName]) async throws {
-    var open: [TopicName] = page
+  /// Returns the topics that are complete.
+  private mutating func compare(_ page: [TopicName]) async throws -> [TopicName] {
+    var (open, complete): ([TopicName], [TopicName]) = (page, page)
     for look in 1...Self.mostLooks where !open.isEmpty {
       if look > 2 { try await pause(for: Self.lookInterval) }
       let own: [CopyWork.Result] = try await work(.summarize, on: open, isThorough: look > 1)
@@ -102,8 +108,10 @@ package struct CopyPass {
         }
         if let shortfall = result.shortfall { found.add(shortfall) }
         problem = problem ?? result.problem
+        complete.removeAll { $0 == result.topic }
       }
     }
+    return complete
   }
 
   private func work(_ job: CopyWork.Job, on topics: [TopicName], isThorough: Bool) async throws -> [CopyWork.Result] {

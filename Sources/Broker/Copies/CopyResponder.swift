@@ -43,11 +43,11 @@ struct CopyResponder: Sendable {
         job: .compare(copies: copies, record: record), topics: copies.map(\.topic), peer: sender.region,
         incarnation: sender.incarnation, isThorough: isThorough
       ).run(around: broker).filter { !$0.isClean }
-    case .conclude(let found, let isWhole, let revision):
+    case .conclude(let found, let isWhole, let repaired, let revision):
       var isCurrent: Bool = false
       try await broker.policies.updateCopy(of: admitted(found.listed.map(\.topic), atMost: Shortfalls.mostListed)) {
         isCurrent = $0.revision == revision
-        if isCurrent { $0.conclude(found, isWhole: isWhole, by: sender.region) }
+        if isCurrent { $0.conclude(found, isWhole: isWhole, repaired: Set(repaired), by: sender.region) }
       }
       return isCurrent
     }
@@ -77,7 +77,8 @@ struct CopyResponder: Sendable {
     return CopyCall.Standing(
       incarnation: broker.configuration.incarnation, seen: try await lineage.mark(of: peer), revision: record.revision,
       isRestored: record.isRestored, isUrgent: record.isUrgent(for: peer),
-      needsResult: record.awaits.contains(peer) || record.shortfalls[peer] != nil, isRefilling: policies.refill != nil,
+      needsResult: record.awaits.contains(peer) || record.shortfalls[peer] != nil,
+      listed: record.shortfalls[peer]?.listed.map(\.topic) ?? [], isRefilling: policies.refill != nil,
       sendsBack: broker.resolver.destinations(of: namespace).contains(peer))
   }
 }

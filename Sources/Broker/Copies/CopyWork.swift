@@ -91,6 +91,7 @@ package struct CopyWork: Codable, Sendable {
     let own: AuditedCopy? = try await read(name, policies, broker)
     var rules = CopyRules(own?.summary, against: theirs, of: peer, record)
     rules.isStandby = broker.resolver.home(of: name.namespace).region == peer
+    rules.ownHistory = own?.watermarks ?? [:]
     rules.hasRetention = policies.retentionTimeMinutes != 0
     var result = Result(
       topic: name, shortfall: rules.loss { own?.presence(of: $0) ?? .missing }, needsStreams: rules.needsStreams,
@@ -106,6 +107,7 @@ package struct CopyWork: Codable, Sendable {
       if hasDiscarded == nil { result.isUnsure = true }
       if hasDiscarded == true { result.shortfall = Shortfall(.discarded, in: name) }
     }
+    result.shortfall = result.shortfall ?? rules.disorder
     if result.shortfall == nil, rules.mayLackKeys { result.shortfall = Shortfall(.keys, in: name) }
     return result
   }

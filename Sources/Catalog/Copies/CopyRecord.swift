@@ -35,11 +35,16 @@ package struct CopyRecord: Codable, Hashable, Sendable {
   package mutating func awaitComparison(with peers: Set<String>) { awaits = peers.union(awaits).sorted() }
 
   package mutating func add(_ shortfall: Shortfall, heldBy peer: String) {
-    conclude(Shortfalls([shortfall]), isWhole: false, by: peer)
+    shortfalls[peer, default: Shortfalls()].track(shortfall)
   }
 
-  package mutating func conclude(_ found: Shortfalls, isWhole: Bool, by peer: String) {
-    let next: Shortfalls = (shortfalls[peer] ?? Shortfalls()).updated(with: found, isWhole: isWhole)
+  /// - Parameter repaired: the listed topics that a partial comparison has found complete.
+  package mutating func conclude(_ found: Shortfalls, isWhole: Bool, repaired: Set<TopicName> = [], by peer: String) {
+    shortfalls[peer]?.remove(where: repaired.contains)
+    replace(with: (shortfalls[peer] ?? Shortfalls()).updated(with: found, isWhole: isWhole), isWhole: isWhole, by: peer)
+  }
+
+  private mutating func replace(with next: Shortfalls, isWhole: Bool, by peer: String) {
     shortfalls[peer] = next.isEmpty ? nil : next
     if isWhole, !next.hasLoss { awaits.removeAll { $0 == peer } }
     if !isInDoubt { restoredInEpoch = nil }
@@ -54,19 +59,21 @@ package struct CopyRecord: Codable, Hashable, Sendable {
     let before: CopyRecord = self
     refilledAtMs = nowMs
     for peer in peers {
-      var rest: Shortfalls = topic == nil ? Shortfalls() : shortfalls[peer] ?? Shortfalls()
+      var rest: Shortfalls = shortfalls[peer] ?? Shortfalls()
+      // Only replacing a topic restores the positions of its subscriptions.
+      if topic == nil { rest = Shortfalls(rest.listed.filter { !$0.kind.isLoss }) }
       rest.remove { $0 == topic || $0.partitionedTopic == topic }
       for name in different[peer] ?? [] {
-        rest.add(Shortfall(.different, in: name, last: .init(ledgerID: -1, entryID: -1, storedAtMs: nowMs)))
+        rest.track(Shortfall(.different, in: name, last: .init(ledgerID: -1, entryID: -1, storedAtMs: nowMs)))
       }
-      conclude(rest, isWhole: true, by: peer)
+      replace(with: rest, isWhole: true, by: peer)
     }
     // One topic says nothing about the rest of a restored copy.
     if topic != nil, before.isRestored { (awaits, restoredInEpoch) = (before.awaits, before.restoredInEpoch) }
   }
 
   /// The region no longer sends the namespace here, or cannot compare.
-  package mutating func forget(_ peer: String) { conclude(Shortfalls(), isWhole: true, by: peer) }
+  package mutating func forget(_ peer: String) { replace(with: Shortfalls(), isWhole: true, by: peer) }
 
   package mutating func acceptLoss() {
     (awaits, restoredInEpoch) = ([], nil)

@@ -7,12 +7,16 @@ package struct Shortfall: Codable, Hashable, Sendable {
     case different
     /// The whole topic.
     case deleted
+    /// Messages of a third region or an earlier incarnation, which only a refill sends.
+    case history
     /// Confirmed messages or a subscription, which the other region can send again.
     case behind
     /// A subscription has passed messages that are unacknowledged in the active region.
     case discarded
     /// Keys of a topic that only the active region has compacted.
     case keys
+    /// A failover has collected messages after newer ones.
+    case order
     /// A kind of a later release.
     case other
 
@@ -20,8 +24,8 @@ package struct Shortfall: Codable, Hashable, Sendable {
       self = Kind(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .other
     }
 
-    /// False for what a policy can cause, which must not prevent a failover.
-    package var isLoss: Bool { self != .discarded && self != .keys }
+    /// False for the warnings, which must not prevent a failover.
+    package var isLoss: Bool { self != .discarded && self != .keys && self != .order }
   }
 
   /// An entry in its origin's log.
@@ -54,12 +58,14 @@ package struct Shortfalls: Codable, Hashable, Sendable {
   /// The number of further losses, and how many of those an operator has accepted.
   private var unlisted: UInt32 = 0
   private var acceptedUnlisted: UInt32 = 0
+  /// Further losses that no audit would find again.
+  private var untracked: UInt32 = 0
 
   package init(_ all: [Shortfall] = []) { for one in all { add(one) } }
 
-  package var isEmpty: Bool { listed.isEmpty && unlisted == 0 }
+  package var isEmpty: Bool { listed.isEmpty && unlisted == 0 && untracked == 0 }
   package var open: [Shortfall] { listed.filter { !$0.isAccepted } }
-  package var openUnlisted: Int { max(0, Int(unlisted) - Int(acceptedUnlisted)) }
+  package var openUnlisted: Int { max(0, Int(unlisted) - Int(acceptedUnlisted)) + Int(untracked) }
   package var hasLoss: Bool { openUnlisted > 0 || open.contains(where: \.kind.isLoss) }
 
   /// Replaces an earlier one of the same topic.
@@ -71,11 +77,23 @@ package struct Shortfalls: Codable, Hashable, Sendable {
     unlisted = UInt32(clamping: Int(unlisted) + 1)
   }
 
+  /// For a loss that an audit knows only from this list.
+  mutating func track(_ shortfall: Shortfall) {
+    guard !listed.contains(where: { ($0.topic, $0.kind, $0.last) == (shortfall.topic, shortfall.kind, shortfall.last) })
+    else { return }
+    guard shortfall.kind.isLoss || !listed.contains(where: { $0.topic == shortfall.topic && $0.kind.isLoss }) else {
+      return
+    }
+    let before: UInt32 = unlisted
+    add(shortfall)
+    if exchange(&unlisted, with: before) != before { untracked = UInt32(clamping: Int(untracked) + 1) }
+  }
+
   mutating func remove(where isRepaired: (TopicName) -> Bool) { listed.removeAll { isRepaired($0.topic) } }
 
   mutating func accept() {
     for index in listed.indices { listed[index].isAccepted = true }
-    acceptedUnlisted = unlisted
+    (acceptedUnlisted, untracked) = (unlisted, 0)
   }
 
   /// Keeps what was accepted. A partial comparison only adds.
@@ -88,6 +106,7 @@ package struct Shortfalls: Codable, Hashable, Sendable {
       next.add(one)
     }
     next.unlisted = isWhole ? found.unlisted : max(unlisted, found.unlisted, min(next.unlisted, 1))
+    next.untracked = untracked
     next.acceptedUnlisted = min(acceptedUnlisted, next.unlisted)
     return next
   }

@@ -28,6 +28,8 @@ package struct CopyRules {
   /// Whether the other region is the active one.
   package var isStandby: Bool = false
   package var hasRetention: Bool = true
+  /// The watermarks of all origins.
+  package var ownHistory: [TopicTally.Origin: Position] = [:]
 
   package init(_ own: CopySummary?, against theirs: CopySummary, of peer: String, _ record: CopyRecord) {
     (self.theirs, self.own, self.record) = (theirs, own, record)
@@ -45,6 +47,11 @@ package struct CopyRules {
   /// Whether the other region should open its streams, which send what is missing or record a gap.
   package var needsStreams: Bool { (own != nil || record.isRestored) && (isBehind || lacksSubscription) }
 
+  /// A warning that lasts as long as its messages.
+  package var disorder: Shortfall? {
+    earlier.flatMap { $0.kind == .order && $0.last.map(isRetained) == true ? $0 : nil }
+  }
+
   package var mayLackKeys: Bool { isStandby && theirs.keys == .compacted && own?.keys ?? .compacted != .compacted }
 
   private func lastingLoss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
@@ -52,7 +59,9 @@ package struct CopyRules {
       hasRetention || theirs.keys ?? .trimmed != .trimmed || replicated.contains { $0.backlogEntries > 0 }
     let unread: Shortfall? = earlier.flatMap { $0.kind == .different && $0.last.map(isRetained) == true ? $0 : nil }
     if let unread, !unread.isAccepted { return unread }
-    for case let entry? in [theirs.received, earlier?.kind == .different ? nil : earlier?.last]
+    for case let entry? in [
+      theirs.received, earlier?.kind == .rolledBack || earlier?.kind == .deleted ? earlier?.last : nil,
+    ]
     where isNeeded && isRetained(entry) {
       switch own == nil ? .missing : presence(entry) {
       case .held: continue
@@ -64,7 +73,11 @@ package struct CopyRules {
       }
       return Shortfall(own == nil && !record.isRestored ? .deleted : .rolledBack, in: theirs.topic, last: entry)
     }
-    return unread
+    // Region lists also leave such a watermark behind, so it counts only after a restore or without the topic.
+    let isGone: Bool = own == nil && theirs.knowsCopy && !theirs.allowsDeletion
+    let lacksHistory: Bool = theirs.history.contains { isRetained($1) && ownHistory[$0] ?? .earliest < $1.position }
+    guard isNeeded, lacksHistory, record.isRestored || isGone else { return unread }
+    return Shortfall(record.isRestored ? .history : .deleted, in: theirs.topic)
   }
 
   private func isRetained(_ entry: Shortfall.Entry) -> Bool {

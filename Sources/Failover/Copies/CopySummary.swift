@@ -46,6 +46,10 @@ package struct CopySummary: Codable, Sendable {
   package var isResending: Bool = false
   /// The last entry from the other region.
   package var received: Shortfall.Entry?
+  /// The last entries of earlier incarnations and, if the topic is idle, of third regions.
+  package var history: [TopicTally.Origin: Shortfall.Entry] = [:]
+  /// Whether a stream has found the topic in the other region.
+  package var knowsCopy: Bool = false
   package var keys: FailoverFacts.Keys?
   /// The age and the size at which its policies discard a backlog.
   package var expiryMs: Int64?

@@ -286,9 +286,10 @@ struct LedgerRecovery {
 
   private mutating func decide(now: NIODeadline, _ actions: inout [Action]) {
     while phase == .reading, let first = readings.first {
-      let isProvenAbsent = first.deniers.nonzeroBitCount >= striping.negativesThatProveAbsence
       let isForgotten: Bool =
         nextToDecide <= acknowledged || lastStored.indices.contains { first.deniers >> $0 & 1 != 0 && hasForgotten($0) }
+      let isProvenAbsent: Bool =
+        isForgotten ? first.deniers == first.asked : first.deniers.nonzeroBitCount >= striping.negativesThatProveAbsence
       if let length = first.length, !endsEarly || isForgotten || first.answered == first.asked && !isProvenAbsent {
         skipsWrites = skipsWrites || endsEarly && isForgotten
         readings.removeFirst()

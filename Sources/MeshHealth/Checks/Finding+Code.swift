@@ -14,6 +14,8 @@ extension Finding {
     case restore
     /// A region may lack acknowledged messages, or a standby has discarded some.
     case doubt, discards
+    /// A region has collected messages after newer ones.
+    case order
     case messageIDs = "messageIds"
 
     // From the inspection of a region.

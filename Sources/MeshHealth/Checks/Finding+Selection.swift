@@ -12,7 +12,8 @@ extension [Finding] {
       onlyNamespaces ? .namespaceLag : .linkLag, .report, .epochs, .canary, .certificate, .certificateRenewal, .gap,
       .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
-      .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs, .doubt, .discards)
+      .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs, .doubt, .discards,
+      .order)
     return counted.map(\.severity.verdict).max() ?? .ok
   }
 
@@ -25,7 +26,7 @@ extension [Finding] {
 
   var stalledTopics: [Finding] { with(.abandonedTransaction, .refusedReplicator) }
 
-  var copies: [Finding] { with(.doubt, .discards).worstFirst }
+  var copies: [Finding] { with(.doubt, .discards, .order).worstFirst }
 
   var autoFailoverHeadline: String? { with(.autoFailover).worstFirst.first?.headline }
 

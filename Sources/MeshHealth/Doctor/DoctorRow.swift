@@ -67,7 +67,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .lagTarget: "lag target"
     case .bottleneck: "bottleneck"
     case .diskSpace: "disk space"
-    case .doubt, .discards: "copy"
+    case .doubt, .discards, .order: "copy"
     case .messageIDs: "message IDs"
     case .epochs: "failover epochs"
     case .autoFailover: "automatic failover"

@@ -42,7 +42,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
       return [
         finding(
           .doubt, "lacks messages of \(namespace) in \(Humanize.counted(unlisted, "more topic"))",
-          remedy: "See `meridian verify \(namespace)`.")
+          remedy: "Run `meridian replication refill \(namespace) --region \(region)`, which lists them.")
       ] + listed
     }
     let others: String = awaits.joined(separator: " and ")
@@ -50,7 +50,9 @@ package struct CopyHealth: Codable, Sendable, Equatable {
       finding(
         .doubt,
         "may lack messages of \(namespace): its copy has not been compared with \(others)\(isRestored ? "" : " since a refill began")",
-        remedy: "Wait: the brokers compare the copies once they are connected, and no refill is in progress.")
+        remedy:
+          "Wait: the brokers compare the copies once the regions are connected and upgraded, and no refill is in progress."
+      )
     ] + listed
   }
 
@@ -73,6 +75,10 @@ package struct CopyHealth: Codable, Sendable, Equatable {
         remedy:
           "Run `meridian replication refill \(namespace) --region \(region)`, or delete the topic in the other regions too."
       )
+    case .history:
+      finding(
+        .doubt, "may lack older messages of \(topics)",
+        remedy: "Run `meridian replication refill \(namespace) --region \(region)`.")
     case .rolledBack:
       finding(
         .doubt, "lacks messages that it published to \(topics)",
@@ -86,6 +92,10 @@ package struct CopyHealth: Codable, Sendable, Equatable {
         .discards,
         "has discarded a backlog that the active region still has, so consumers would skip messages of \(topics) after a failover",
         remedy: "Correct its TTL and backlog quota. Then let the consumers catch up, or run \(replace).")
+    case .order:
+      finding(
+        .order, "has got a lost region's messages of \(topics) after newer ones, so its order differs",
+        remedy: "Run \(replace).")
     case .keys:
       finding(
         .discards, "may lack keys of \(topics), which it has trimmed without compaction", remedy: "Run \(replace).")
@@ -94,13 +104,14 @@ package struct CopyHealth: Codable, Sendable, Equatable {
 
   private func finding(_ code: Finding.Code, _ text: String, remedy: String) -> Finding {
     let isRollback: Bool = isRestored && code == .doubt
-    let accept: String = " To go on without them: `meridian accept-loss \(region) --copy \(namespace)`."
+    let accept: String = " To accept this: `meridian accept-loss \(region) --copy \(namespace)`."
     return Finding(
       code, isRollback && isActive ? .critical : .warning,
       of: .init(region: region, to: region, namespace: "\(namespace)"),
       "\(region) \(isRollback ? "was restored from an older copy, and " : "")\(text)",
-      remedy: remedy + (code == .doubt ? accept : ""),
-      headline: "\(region) may lack messages of \(namespace)")
+      remedy: remedy + accept,
+      headline: code == .order
+        ? "\(region) has messages of \(namespace) out of order" : "\(region) may lack messages of \(namespace)")
   }
 }
 

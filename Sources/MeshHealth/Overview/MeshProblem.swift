@@ -27,7 +27,7 @@ struct MeshProblem: Encodable {
     case .quorumState where finding.headline != nil: "QUORUM: \(finding.sentences)"
     case .abandonedTransaction, .refusedReplicator: "STALLED: \(finding.sentences)"
     case .backup where finding.severity > .notice: "BACKUP: \(finding.sentences)"
-    case .doubt, .discards: "COPY: \(finding.sentences)"
+    case .doubt, .discards, .order: "COPY: \(finding.sentences)"
     case .messageIDs: "MESSAGE IDS: \(finding.sentences)"
     case .backlogLimit: "BACKLOG LIMIT: \(finding.text)."
     case .bottleneck, .diskSpace: "In \(finding.subject.link), \(finding.sentences)"

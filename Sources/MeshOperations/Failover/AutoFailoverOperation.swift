@@ -109,11 +109,8 @@ package struct AutoFailoverOperation: MeshOperation {
         try await choose(choice, active: active).forEach(progress)
         try await run.awaitStandby()
       case .enrol(let policy, let active):
-        let survey: FailoverSurvey = try await plan.mesh.survey(of: namespace, around: active)
         for standby in policy.regions where standby != active {
-          for check in await plan.mesh.audit(namespace, in: standby, survey) {
-            if let reason = check.reason { progress("Not checked: \(check.subject) (\(reason))") }
-          }
+          try await plan.mesh.audit(namespace, in: standby).forEach(progress)
         }
         try await run.enrol(policy, active: active)
       case .configure(let policy, let active): try await run.configure(policy, active: active)

@@ -4,22 +4,23 @@ import EventLoops
 import Failover
 
 extension FailoverMesh {
-  /// Has the other regions compare their topics with the target's now. The target stores what they find.
-  func audit(_ namespace: NamespaceName, in target: String, _ survey: FailoverSurvey) async -> [PlanCheck] {
-    let sources: [RegionClient] = survey.states.filter { $0.value.destinations.contains(target) }.keys.sorted()
-      .compactMap { self[$0]?.client }
-    return await sources.concurrentMap { source in
-      let subject: String = "that \(target) has what it confirmed to \(source.name)"
+  /// Has the other regions compare their topics with the target's now, and returns what they have not checked. The target
+  /// stores what they find.
+  func audit(_ namespace: NamespaceName, in target: String) async throws -> [String] {
+    let states: [String: FailoverState] = try await survey(of: namespace, around: target).states
+    let sources: [RegionClient] = states.filter { $0.value.destinations.contains(target) }.keys.sorted().compactMap {
+      self[$0]?.client
+    }
+    return await sources.concurrentMap { source -> String? in
+      let problem: String?
       do {
         let answer: AdminClient.Response = try await source.client.send(
           "POST", AdminPath.copy(of: namespace, "audit"), query: ["to": target], body: nil)
-        let check: CopyCheck = try source.decode(answer.body)
-        return check.problem.map { .unchecked(subject, because: $0) } ?? .checked(subject)
+        problem = try (source.decode(answer.body) as CopyCheck).problem
       } catch {
-        return .unchecked(
-          subject,
-          because: (error as? AdminClientError)?.status == 404 ? "\(source.name) runs an earlier release" : "\(error)")
+        problem = (error as? AdminClientError)?.status == 404 ? "\(source.name) runs an earlier release" : "\(error)"
       }
-    }
+      return problem.map { "Not checked: that \(target) has what it confirmed to \(source.name) (\($0))" }
+    }.compactMap { $0 }
   }
 }

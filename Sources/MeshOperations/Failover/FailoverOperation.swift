@@ -88,6 +88,7 @@ package struct FailoverOperation: MeshOperation {
   {
     let obstacles: [String] = obstacles(to: plan)
     guard obstacles.isEmpty else { throw MeshError(lines: obstacles) }
+    try await audit(plan, progress: progress)
     let coordinator: FailoverCoordinator = coordinator(of: plan, progress: progress)
     var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
     (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
@@ -130,6 +131,22 @@ package struct FailoverOperation: MeshOperation {
       progress(FailoverProgress(event: event, lines: [plan.text(of: event)]))
     }
     return coordinator
+  }
+
+  /// The plan knows only the last pass of the background audit.
+  private func audit(_ plan: FailoverPlan, progress: (FailoverProgress) -> Void) async throws {
+    guard !isForced, !ignoresProblems, plan.home.region != plan.to, plan.home.transition == nil else { return }
+    let unchecked: [String] = try await mesh.audit(namespace, in: plan.to)
+    if !unchecked.isEmpty { progress(FailoverProgress(event: nil, lines: unchecked)) }
+    let record: CopyRecord? = try await mesh.survey(of: namespace, around: plan.to).states[plan.to]?.copy
+    guard let health = CopyHealth(record, of: namespace, in: plan.to, isActive: false) else { return }
+    guard !health.isInDoubt else {
+      throw MeshError(
+        lines: ["\(namespace): \(plan.to) may lack messages. Correct that, or add --ignore-problems."]
+          + health.findings.flatMap(\.lines))
+    }
+    let news: [Finding] = health.findings.filter { !plan.findings.contains($0) }
+    if !news.isEmpty { progress(FailoverProgress(event: nil, lines: news.flatMap(\.lines))) }
   }
 
   /// Subscriptions can be created or rewound after the plan, until their consumers are closed.

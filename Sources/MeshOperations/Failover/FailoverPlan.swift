@@ -35,7 +35,7 @@ package struct FailoverPlan: Encodable, Sendable {
   package var hasProblems: Bool { findings.contains { $0.severity == .critical } }
   var hasWarnings: Bool { findings.contains { $0.severity >= .warning } }
 
-  /// Changes nothing that the background audit would not.
+  /// Changes nothing.
   /// - Parameters:
   ///   - serviceURLs: where clients reach the target, if the operator says so.
   ///   - choice: nil keeps the stored one.
@@ -45,11 +45,7 @@ package struct FailoverPlan: Encodable, Sendable {
     application: ClientCredential? = nil, acceptsExemptions: Bool = false, patience: Duration = .seconds(30),
     messageIDs choice: MessageIDChoice? = nil, onWait: (String) -> Void = { _ in }
   ) async throws {
-    var survey = try await mesh.survey(of: namespace, around: target.name)
-    let moves: Bool =
-      !isForced && survey.home.region != target.name && survey.home.transition == nil && survey.unreachable.isEmpty
-    let audit: [PlanCheck] = moves ? await mesh.audit(namespace, in: target.name, survey) : []
-    if !audit.isEmpty { survey = try await mesh.survey(of: namespace, around: target.name) }
+    let survey = try await mesh.survey(of: namespace, around: target.name)
     guard let state = survey.states[target.name] else {
       throw MeshError(survey.unreachable[target.name] ?? "region \(target.name) did not answer")
     }
@@ -119,7 +115,7 @@ package struct FailoverPlan: Encodable, Sendable {
       address: address, isForced: isForced, settings: settings, policies: policies, facts: known,
       application: application, group: mesh.group)
     let checks: [PlanCheck] =
-      await coverage(of: members, inspection) + audit + inspection.run() + backups(of: members, state, in: mesh)
+      await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
     let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection).findings
     findings = (situation.findings + checks.flatMap(\.findings) + renumbering).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })

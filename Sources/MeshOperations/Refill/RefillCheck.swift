@@ -10,6 +10,8 @@ struct RefillCheck {
 
   let request: RefillRequest
   let proposal: RefillRequest.Proposal
+  /// What the comparison has left out.
+  private(set) var notes: [String] = []
 
   private var target: String { proposal.plan.order.region }
   private var sources: [String] { proposal.regions.map(\.name).filter { $0 != target } }
@@ -17,7 +19,7 @@ struct RefillCheck {
   func begin() async throws { try await tell(RefillComparison(of: request.topic, from: sources)) }
 
   /// Returns what to tell the operator about missing messages; empty if there are none.
-  func conclude() async throws -> [String] {
+  mutating func conclude() async throws -> [String] {
     let missing: [VerifyReport.Difference] = try await compare()
     var result = RefillComparison(of: request.topic, from: sources)
     result.different = Dictionary(grouping: missing.prefix(1000), by: \.first.heldBy).mapValues { $0.map(\.topic) }
@@ -31,19 +33,19 @@ struct RefillCheck {
       + [
         "History cannot be inserted into a copy. For each topic, run `meridian replication refill TOPIC --region \(target) --replace`. "
           + "It deletes the copy in \(target), with its message IDs, the positions of its unreplicated subscriptions, and messages that no other region has.",
-        "To go on without them: `meridian accept-loss \(target) --copy \(request.namespace)`.",
+        "To go on without them: `meridian accept-loss \(target) --copy \(request.namespace)`. A region that is closed to clients then needs `meridian replication open`.",
       ]
   }
 
-  private func compare() async throws -> [VerifyReport.Difference] {
+  private mutating func compare() async throws -> [VerifyReport.Difference] {
     var sites: [String: any VerifySite] = [:]
     for region in proposal.regions {
       sites[region.name] = try await VerifyRegion(
         asking: region.client, { _ in region }, about: request.namespace, topic: request.topic, maximumTopics: .max)
     }
     var verifier = Verifier(sites: sites)
-    // The refill has waited for all that it covers.
-    verifier.wait = .seconds(1)
+    // The refill has waited for all that it covers, but not for open transactions.
+    verifier.wait = .seconds(5)
     let report: VerifyReport = try await verifier.verify(proposal.plan.topics.map(\.name))
     if let failure = report.notCompared.first(where: \.isFailure) {
       throw MeshError(
@@ -51,8 +53,16 @@ struct RefillCheck {
       )
     }
     let policies: NamespacePolicies? = try await proposal.regions.first?.get(AdminPath.namespace(request.namespace))
-    return report.differences.filter {
-      $0.region == target && isOwed($0, isShownByActive: $0.first.heldBy == policies?.home?.region)
+    notes = report.notCompared.filter { $0.region == target }.prefix(Self.mostListed).map {
+      "\($0.topic?.description ?? target) was not fully compared: \($0.reason)"
+    }
+    let active: String? = policies?.home?.region.flatMap { sources.contains($0) ? $0 : nil }
+    let ofActive: [TopicName: [VerifyReport.Difference]] = Dictionary(
+      grouping: report.differences.filter { $0.region == active }, by: \.topic)
+    return report.differences.filter { one in
+      let alsoHidden: Int = ofActive[one.topic, default: []].filter { $0.origin == one.origin }.map(\.messages).reduce(
+        0, +)
+      return one.region == target && isOwed(one, isShownByActive: active != nil && one.messages > alsoHidden)
     }
   }
 

@@ -34,7 +34,7 @@ package struct RefillOperation: MeshOperation {
       target: proposal.plan.order.region, regions: proposal.regions)
     coordinator.stallTimeout = stallTimeout
     coordinator.onProgress = { progress($0) }
-    let check = RefillCheck(request: request, proposal: proposal)
+    var check = RefillCheck(request: request, proposal: proposal)
     let missing: [String]
     do {
       try await proposal.setup.apply()
@@ -42,7 +42,7 @@ package struct RefillOperation: MeshOperation {
       let notes: [String] = try await coordinator.run(proposal.plan)
       missing = try await check.conclude()
       if missing.isEmpty {
-        return try await notes + regionalPolicies(after: proposal) + openIfComplete(after: proposal)
+        return try await notes + check.notes + regionalPolicies(after: proposal) + openIfComplete(after: proposal)
       }
     } catch {
       let isSuperseded: Bool = (error as? FailoverError)?.kind == .superseded

@@ -12,6 +12,8 @@ final class TopicFence: @unchecked Sendable {
   private var trail: EpochTrail?
   /// Whether the ``EpochEntry`` of the current epoch is durable.
   private(set) var hasEntered: Bool = false
+  /// The last collection that has brought messages out of order.
+  private var lateCollection: Int64?
   var isSavingWithdrawal: Bool = false
   private var entering: Task<Void, any Error>?
   /// The regions whose entries are rejected: while they are held, and until their cut is durable.
@@ -69,6 +71,21 @@ final class TopicFence: @unchecked Sendable {
     guard home.heldRegions.contains(origin) else { return .notReady("The topic is recording a forced failover") }
     return .notReady(
       "Messages from region \(origin) are held after a forced failover: see `meridian failover divergence`")
+  }
+
+  /// The survivor that a failover collects such a message from has stored it earlier, so the two copies differ (R16).
+  func noteOvertaken(from origin: String, in topic: Topic) {
+    guard let order = topic.refillOrder, order.purpose == .failover, order.region == topic.localCluster,
+      order.lostRegions.contains(origin),
+      let source = order.sources.first, exchange(&lateCollection, with: order.id) != order.id
+    else { return }
+    let warning = Shortfall(
+      .order, in: topic.name, last: .init(ledgerID: -1, entryID: -1, storedAtMs: WallClock.nowMs()))
+    Task(on: topic.eventLoop) {
+      await topic.logger.attempt("record that collected messages are out of order") {
+        try await topic.services.policies.updateCopy(of: topic.name.namespace) { $0.add(warning, heldBy: source) }
+      }
+    }
   }
 
   // MARK: Entering an epoch

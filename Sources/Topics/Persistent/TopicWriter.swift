@@ -192,6 +192,7 @@ struct TopicWriter: Sendable {
         }
         header.origin = mark.origin
         header.overtakenBy = enter(mark.origin?.publishEpoch ?? 0)
+        if header.overtakenBy != 0, !send.isTransactional { topic.fence?.noteOvertaken(from: origin.region, in: topic) }
         if topic.markState != nil, let stamp = mark.origin {
           topic.marks.willStore(
             at: Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID), of: origin, epoch: stamp.publishEpoch,

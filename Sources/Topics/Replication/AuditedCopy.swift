@@ -41,6 +41,8 @@ package struct AuditedCopy: Sendable {
         try await topic.inTask { try await $0.read(from: position, maxEntries: 1).first }
       }
       copy.summary.isLoaded = true
+      // A third region's newest entries may be on their way.
+      copy.summary.history = copy.summary.history.filter { [local.region, peer.region].contains($0.key.region) }
       copy.summary.isResending = topic.runningReplicators[peer.region]?.progress?.hasLostEntries == true
       return copy
     }
@@ -67,6 +69,11 @@ package struct AuditedCopy: Sendable {
       sent[.incarnation] == Int64(bitPattern: peer.incarnation)
     {
       (summary.confirmed, summary.allowsDeletion) = (sent[.storedLedger, .storedEntry], sent[.rested] == 1)
+      summary.knowsCopy = true
+    }
+    for (origin, last) in origins.persisted
+    where last > OriginPosition.none && origin != peer && origin != local && !origin.isPulsar {
+      summary.history[.init(origin)] = Shortfall.Entry(origins.stamp(origin))
     }
     if origins.watermark(peer) > OriginPosition.none { summary.received = Shortfall.Entry(origins.stamp(peer)) }
     summary.keys = .init(compaction: log.cursors[CompactionCursor.name]?.properties, trimmedThrough: log.trimmedThrough)
@@ -81,6 +88,10 @@ package struct AuditedCopy: Sendable {
           name: name, generation: policies.replicates(cursor.properties) ? generation : nil,
           backlogEntries: cursor.messageBacklog.entries, backlogBytes: cursor.messageBacklog.bytes))
     }
+  }
+
+  package var watermarks: [TopicTally.Origin: Position] {
+    Dictionary(origins.persisted.map { (.init($0), Position(ledgerID: $1.ledgerID, entryID: $1.entryID)) }) { $1 }
   }
 
   package func presence(of entry: Shortfall.Entry) -> CopyRules.Presence {

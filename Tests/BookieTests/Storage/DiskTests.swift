@@ -54,7 +54,8 @@ struct DiskTests {
 
   @Test("Read-only: adds are refused, reads, fences and recovery go on; without any space only reads and fences do")
   func readOnly() throws {
-    let rig = try StorageRig()
+    // The last fence must fit before the journal's spare block.
+    let rig = try StorageRig { $0.journalPreallocation += JournalFormat.alignment }
     #expect(rig.addNow(1, 0) == .ok)
     rig.storage?.setReadOnly(true)
     #expect(rig.addNow(1, 1) == .readOnly)

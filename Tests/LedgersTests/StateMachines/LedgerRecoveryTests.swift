@@ -270,7 +270,7 @@ import Testing
   ) -> [SuspectCopies] {
     var start = metadata(3, 3, 2)
     start.state = state
-    var recovery = LedgerRecovery(ledgerID: 1, metadata: start, batchSize: 1)
+    var recovery = LedgerRecovery(ledgerID: 1, metadata: start, batchSize: 1, patience: .zero)
     var actions: [Action] = []
     recovery.start(now: now, &actions)
     if state == .open { recovery.metadataWritten(now: now, &actions) }
@@ -290,7 +290,7 @@ import Testing
   }
 
   @Test func anAnswerToAFenceThatComesBehindWhatIsWrittenAgainProvesNothing() {
-    var recovery = LedgerRecovery(ledgerID: 1, metadata: metadata(3, 3, 2), batchSize: 1)
+    var recovery = LedgerRecovery(ledgerID: 1, metadata: metadata(3, 3, 2), batchSize: 1, patience: .zero)
     var actions: [Action] = []
     recovery.start(now: now, &actions)
     recovery.metadataWritten(now: now, &actions)

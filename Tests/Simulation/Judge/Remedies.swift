@@ -65,7 +65,7 @@ final class Remedies: @unchecked Sendable {
         try? TopicName(String($0.prefix { $0 != " " })).partitionedTopic
       }
       return (says("--replace") ? topics.map { .replace($0, target) } : []) + [.acceptGaps(from: region, to: target)]
-    case .doubt, .discards:
+    case .doubt, .discards, .order:
       let named: [TopicName] = workload.topics.filter { topic in
         finding.text.split { $0 == " " || $0 == "," }.contains("\(topic)"[...])
       }
@@ -78,7 +78,11 @@ final class Remedies: @unchecked Sendable {
     case .missingClients: return [.dismissClients]
     case .messageIDs where says("--message-ids shared"):
       let topics: [TopicName] = workload.topics.filter { says("(\($0))") || says("(topic \($0))") }
-      return topics.flatMap { topic in sites.standbys.map { .replace(topic.partitionedTopic, $0.name) } } + [.shareIDs]
+      return topics.flatMap { topic in
+        (says("region \(sites.active.name) has not") ? [sites.active] : sites.standbys).map {
+          .replace(topic.partitionedTopic, $0.name)
+        }
+      } + [.shareIDs]
     case .link where says("this region was restored from an older copy"): return [.rebuild(region)]
     case _ where says("Start it empty"): return sites.members.filter { says("\($0) was restored") }.map(Remedy.rebuild)
     case _ where says("auto disable"): return [.restartElections]
