@@ -110,20 +110,25 @@ def test_a_restored_active_region_yields_and_is_repaired(voters):
 def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
     with AutoDrill(voters, "discards", "") as drill:
         publish(drill, "t", range(30))
-        # A topic keeps its last ledger.
-        await_unloaded(drill)
-        publish(drill, "t", [30])
         voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t/truncate")
         await_lag(drill, "eu has discarded a backlog")
         assert drill.state("us")["eligibleStandbys"] == ["eu"]
+
+        def is_trimmed():
+            # Only closed ledgers are deleted.
+            voters.eu.admin("PUT", f"persistent/{drill.namespace}/t/unload")
+            voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t/truncate")
+            return voters.eu.admin("GET", f"persistent/{drill.namespace}/t/internalStats")["numberOfEntries"] < 30
+
+        eventually(is_trimmed, TIMEOUT, 1)
         failure = drill.cli("replication refill", "--region=eu --yes", code=1)
         assert f"{drill.namespace}/t: 30 that us has" in failure and "--replace" in failure
         eventually(lambda: not drill.state("us")["eligibleStandbys"], TIMEOUT, what="eu is in doubt")
-        publish(drill, "t", [31])
+        publish(drill, "t", [30])
         voters.run("replication", "refill", f"{drill.namespace}/t", "--region=eu", "--replace", "--yes")
         drill.await_ok()
         with drill.killed("us"):
-            assert_backlog(drill, drill.await_failover(), "t", range(32))
+            assert_backlog(drill, drill.await_failover(), "t", range(31))
 
 
 def test_a_topic_that_a_standby_has_deleted_stops_a_planned_failover(voters):
@@ -156,7 +161,7 @@ def test_a_second_survivor_that_collects_out_of_order_says_so(tmp_path):
         winner = drill.await_failover()
         (other,) = {"eu", "ap"} - {winner}
         publish(drill, f"not-{other}", [2], winner)
-        drill.cli("failover run", f"--to={other} --force --accept-loss --yes")
+        drill.cli("failover run", f"--to={other} --force --allow-loss --yes")
         await_lag(drill, f"{other} has got a lost region's messages")
         assert "late message" in drill.cli("verify", code=None)
         topic = f"{drill.namespace}/not-{other}"

@@ -23,7 +23,11 @@ struct RefillCheck {
     let missing: [VerifyReport.Difference] = try await compare()
     var result = RefillComparison(of: request.topic, from: sources)
     result.different = Dictionary(grouping: missing.prefix(1000), by: \.first.heldBy).mapValues { $0.map(\.topic) }
-    try await tell(result)
+    let record: CopyRecord? = try await tell(result)
+    if record?.shortfalls.values.contains(where: { !$0.open.isEmpty }) == true {
+      notes.append(
+        "\(target) still has findings that this refill has not repaired; see `meridian lag \(request.namespace)`")
+    }
     guard !missing.isEmpty else { return [] }
     let topics: [String] = Dictionary(grouping: missing, by: \.topic).sorted { $0.key < $1.key }.map { topic, all in
       "  \(topic): \(all.map(\.messages).reduce(0, +)) that \(all[0].first.heldBy) has"
@@ -70,6 +74,8 @@ struct RefillCheck {
     // A region that is left out sends its own messages when it returns.
     guard !request.omitted.contains(difference.origin.region) else { return false }
     return switch difference.kind {
+    // One region has set the key while another deleted it, so the order of arrival decides.
+    case .missingKey where difference.first.differingMessageId != nil: false
     // A source can show a transaction that a failover has made void elsewhere.
     case .missing, .missingKey: isShownByActive || !mayHaveVoidOutput(difference.topic)
     case .void: isShownByActive
@@ -83,14 +89,18 @@ struct RefillCheck {
     proposal.plan.topics.contains { $0.name == topic && $0.sources.values.contains { $0.mayHaveVoidOutput == true } }
   }
 
-  private func tell(_ comparison: RefillComparison) async throws {
-    guard let region = proposal.regions.first(where: { $0.name == target }) else { return }
+  @discardableResult
+  private func tell(_ comparison: RefillComparison) async throws -> CopyRecord? {
+    guard let region = proposal.regions.first(where: { $0.name == target }) else { return nil }
+    let body: [UInt8]
     do {
-      try await region.client.post(AdminPath.copy(of: request.namespace, "refill"), comparison)
+      body = try await region.client.post(AdminPath.copy(of: request.namespace, "refill"), comparison).body
     } catch {
       // An earlier release stores no doubt.
       guard error.status == 404 else { throw region.failure(error) }
+      return nil
     }
+    return try PolicyJSON.decode(CopyRecord.self, from: body, what: "copy record")
   }
 }
 

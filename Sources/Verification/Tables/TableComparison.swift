@@ -74,6 +74,7 @@ struct TableComparison: Sendable {
       let kind: Difference.Kind = isGap ? .gap : row?.value ?? 0 == 0 ? .missingKey : .differentValue
       if let index = report.differences.firstIndex(where: {
         ($0.region, $0.origin, $0.kind) == (site.key, origin, kind)
+          && (kind != .missingKey || ($0.first.differingMessageId == nil) == (row == nil))
       }) {
         report.differences[index].messages += 1
         continue

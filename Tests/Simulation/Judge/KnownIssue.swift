@@ -6,9 +6,6 @@ enum KnownIssue: String, CaseIterable {
   /// The active region returns to a snapshot from before `auto disable`, and never serves again. Its old vote needs a
   /// lease, but the other voters have deleted theirs, so none grants one or confirms another `disable`.
   case restoredVote
-  /// `ledgers adopt` attaches entries that replication has already stored again. `OrphanAdoption` looks only for entries
-  /// that one writer sent to two ledgers.
-  case adoptedTwice
   /// Adopted messages block their link, because their schema version is newer than the metadata dump.
   case adoptedSchema
 
@@ -17,7 +14,6 @@ enum KnownIssue: String, CaseIterable {
     switch breach.kind {
     case .remedy where breach.causes.contains(.operation(.restoreDisks)) && breach.text.contains("has no lease"):
       self = .restoredVote
-    case .duplicate where breach.causes.contains(.operation(.restoreMetadata)): self = .adoptedTwice
     case .remedy
     where breach.causes.contains(.operation(.restoreMetadata)) && breach.text.contains("schema was deleted"):
       self = .adoptedSchema
