@@ -93,6 +93,23 @@ def test_a_restored_standby_is_not_elected_until_it_has_its_idle_topics_again(vo
             assert_complete(drill, drill.await_failover())
 
 
+def test_a_restore_that_has_lost_nothing_leaves_no_doubt(voters):
+    with AutoDrill(voters, "intact", "") as drill:
+        # Each is older than the ledger that it has waited for.
+        for number in range(2):
+            publish(drill, "t", [number])
+            await_unloaded(drill)
+        drill.cli("failover run", "--to=eu --yes")
+        take_snapshot(voters.us)
+        drill.await_settled("eu")
+        publish(drill, "t", [2], "eu")
+        await_unloaded(drill)
+        restore_snapshot(voters.us)
+        drill.await_ok()
+        drill.cli("failover run", "--to=us --yes")
+        assert_backlog(drill, "us", "t", range(3))
+
+
 def test_a_restored_active_region_yields_and_is_repaired(voters):
     with AutoDrill(voters, "active", "") as drill:
         outdate_snapshot(drill, "us")
@@ -112,6 +129,7 @@ def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
         publish(drill, "t", range(30))
         voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t/truncate")
         await_lag(drill, "eu has discarded a backlog")
+        assert "eu lacks nothing besides what the audit reports" in " ".join(drill.lag().split())
         assert drill.state("us")["eligibleStandbys"] == ["eu"]
 
         def is_trimmed():

@@ -15,6 +15,7 @@ import pytest
 from auto_drills import TIMEOUT, AutoDrill, Voters
 from drills import IS_FULL
 from meridian import Mesh, eventually, free_ports
+from ports import PortBlock
 
 pytestmark = pytest.mark.skipif(not IS_FULL, reason="needs MERIDIAN_DRILLS=full")
 
@@ -27,8 +28,12 @@ def for_each(action, items):
         list(pool.map(action, items))
 
 
-def test_a_restored_cluster_gets_all_idle_topics_again(tmp_path):
-    mesh = Mesh(tmp_path)
+def test_a_restored_cluster_gets_all_idle_topics_again(tmp_path, request):
+    # A cluster also uses ports above its own.
+    blocks = [PortBlock(), PortBlock()]
+    for block in blocks:
+        request.addfinalizer(block.release)
+    mesh = Mesh(tmp_path, take=lambda _: [port for block in blocks for port in block.take(3)])
     witness = "witness: {{ name: w, pulsar: {}, pulsarTls: {}, admin: {} }}\n".format(*free_ports(3))
     policies = "retentionTime: 1d, replicateSubscriptions: true, replicationQuorum: 2, autoFailover: true,"
     text = mesh.topology.read_text().replace(" pulsar:", " brokers: 2, bookies: 3, pulsar:")
@@ -58,14 +63,18 @@ def test_a_restored_cluster_gets_all_idle_topics_again(tmp_path):
     try:
         mesh.up()
         publish(TOPICS[::2], b"before")
-        shutil.copytree(mesh.data / "eu", tmp_path / "snapshot")
+        disks = list(mesh.data.glob("regions/eu.*/data"))
+        for disk in disks:
+            shutil.copytree(disk, tmp_path / disk.parent.name)
         mesh.up()
         publish(TOPICS, b"after")
-        shutil.rmtree(mesh.data / "eu")
-        (tmp_path / "snapshot").rename(mesh.data / "eu")
+        for disk in disks:
+            shutil.rmtree(disk)
+            (tmp_path / disk.parent.name).rename(disk)
         mesh.up()
         begun = time.monotonic()
-        eventually(lambda: mesh.lag()[0].get("copies"), 60, what="the restore is noticed")
+        lag = ("lag", f"--data={mesh.data}")
+        eventually(lambda: "COPY:" in mesh.cli(*lag, ok=range(4)).stdout, 60, what="the restore is noticed")
         await_ok()
         print(f"{len(TOPICS)} topics were repaired in {time.monotonic() - begun:.0f} s")
         for pid in re.findall(r'"us(?:\W[\w-]+)?" : (\d+)', (mesh.data / "mesh.json").read_text()):

@@ -88,7 +88,9 @@ package struct CopyWork: Codable, Sendable {
     async throws -> Result
   {
     let name: TopicName = theirs.topic
-    let own: AuditedCopy? = try await read(name, policies, broker)
+    var own: AuditedCopy? = try await read(name, policies, broker)
+    for case let entry? in [theirs.received, record.shortfalls[peer]?.listed.first { $0.topic == name }?.last]
+    where isThorough { try await own?.identify(entry) }
     var rules = CopyRules(own?.summary, against: theirs, of: peer, record)
     rules.isStandby = broker.resolver.home(of: name.namespace).region == peer
     rules.ownHistory = own?.watermarks ?? [:]

@@ -27,6 +27,7 @@ package struct FailoverRisk: Encodable, Sendable {
   /// The age of `unreplicated`, if another region has relayed it.
   private var ageSeconds: Double?
   private var hasGaps: Bool = false
+  private var hasShortfalls: Bool = false
 
   /// On a link, or for the namespace that `lag` is narrowed to.
   init(_ link: MeshLag.Link, in lag: MeshLag) {
@@ -44,6 +45,7 @@ package struct FailoverRisk: Encodable, Sendable {
     }
     (unreplicated, ageSeconds) = (backlog, source?.via == nil ? nil : link.ageSeconds)
     hasGaps = LinkGaps.all(in: lag).contains { $0.count > 0 && $0.name == LinkName(from: link.from, to: link.lag.to) }
+    hasShortfalls = lag.copies.contains { $0.region == link.lag.to }
   }
 
   /// - Parameters:
@@ -59,7 +61,7 @@ package struct FailoverRisk: Encodable, Sendable {
     if let lag, let link = lag.relevantLinks.first(where: { $0.from == region && $0.lag.to == target }) {
       let reported: FailoverRisk = FailoverRisk(link, in: lag)
       lastReported = reported.unreplicated ?? reported.lastReported
-      (lastRelayed, hasGaps) = (reported.lastRelayed, reported.hasGaps)
+      (lastRelayed, hasGaps, hasShortfalls) = (reported.lastRelayed, reported.hasGaps, reported.hasShortfalls)
     }
     if let facts, facts.problems.isEmpty, facts.topics.allSatisfy({ !$0.isReplicated || $0.backlog != nil }) {
       var sum = FailoverFacts.Backlog(messages: 0, bytes: 0, seconds: 0)
@@ -124,7 +126,8 @@ package struct FailoverRisk: Encodable, Sendable {
 
   private var amount: String {
     guard let unreplicated else { return "an unknown number of messages" }
-    let gaps: String = hasGaps ? " besides its gaps" : ""
+    let known: [String] = (hasGaps ? ["its gaps"] : []) + (hasShortfalls ? ["what the audit reports"] : [])
+    let gaps: String = known.isEmpty ? "" : " besides \(known.joined(separator: " and "))"
     guard unreplicated.messages > 0 else { return "nothing\(gaps)" }
     return "at most \(Humanize.counted(unreplicated.messages, "message")) "
       + "(\(Humanize.seconds(unreplicated.seconds)), \(Humanize.bytes(Double(unreplicated.bytes))))\(gaps)"

@@ -84,7 +84,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
         .doubt, "lacks messages that it published to \(topics)",
         remedy: "Run \(replace)."
           + (isRestored
-            ? " If only its metadata was restored, run `meridian ledgers adopt` instead. If its link is blocked, rebuild it: see docs/guides/rebuild-a-region.md."
+            ? " If only its metadata was restored, run `meridian ledgers adopt` instead. Accepting the loss does not unblock a blocked link."
             : ""))
     case .different, .other: finding(.doubt, "lacks messages of \(topics)", remedy: "Run \(replace).")
     case .discarded:

@@ -10,7 +10,7 @@ struct RiskSentence {
   var text: String { (lag.losslessTakeover.map { "Region \($0). " } ?? "") + risk }
 
   private var risk: String {
-    let caveats: [String] = [missing, unretained, pulsar].compactMap { $0 }
+    let caveats: [String] = [missing, audited, unretained, pulsar].compactMap { $0 }
     var clauses: [String] = [silence, unknownBacklog, largestBacklog].compactMap { $0 }
     if clauses.isEmpty {
       guard !lag.links.isEmpty else { return "No namespace is replicated, so there is no region to fail over to." }
@@ -67,6 +67,11 @@ struct RiskSentence {
       lag.losses.map(\.missingIn) + lag.withheld.map(\.to)
         + LinkGaps.all(in: lag).filter { $0.count > 0 }.map(\.name.to))
     return names.isEmpty ? nil : "some messages are already missing in \(Self.list(names.sorted(), "and"))"
+  }
+
+  private var audited: String? {
+    let names: [String] = Set(lag.copies.map(\.region)).sorted()
+    return names.isEmpty ? nil : "the audit of copies has findings in \(Self.list(names, "and"))"
   }
 
   private var unretained: String? {

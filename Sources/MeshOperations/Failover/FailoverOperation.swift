@@ -142,7 +142,7 @@ package struct FailoverOperation: MeshOperation {
     guard let health = CopyHealth(record, of: namespace, in: plan.to, isActive: false) else { return }
     guard !health.isInDoubt else {
       throw MeshError(
-        lines: ["\(namespace): \(plan.to) may lack messages. Correct that, or add --ignore-problems."]
+        lines: ["\(plan.to) may lack messages. Correct that, or add --ignore-problems."]
           + health.findings.flatMap(\.lines))
     }
     let news: [Finding] = health.findings.filter { !plan.findings.contains($0) }

@@ -20,6 +20,7 @@ package struct AuditedCopy: Sendable {
   private let local: OriginKey
   private let peer: OriginKey
   private let read: Reader
+  private var identified: Set<Shortfall.Entry> = []
 
   package init(
     _ name: TopicName, closed log: StoredLog, _ policies: EffectivePolicies, of local: OriginKey, for peer: OriginKey,
@@ -96,12 +97,20 @@ package struct AuditedCopy: Sendable {
 
   package func presence(of entry: Shortfall.Entry) -> CopyRules.Presence {
     if let createdAtMs = log.storedAfterMs(entry.position) {
-      return entry.storedAtMs != 0 && createdAtMs > entry.storedAtMs ? .reused : .held
+      return entry.storedAtMs != 0 && createdAtMs > entry.storedAtMs && !identified.contains(entry) ? .reused : .held
     }
     let restored: Position = Shortfall.Entry(origins.stamp(local)).position
     if entry.position <= max(log.trimmedThrough, restored) { return .held }
     return entry.position < log.entry(after: .earliest) ?? .latest
       ? .earlier(isRefilled: restored > .earliest) : .missing
+  }
+
+  /// An entry that has waited for its ledger is older than that ledger too, so only reading tells it from a lost one.
+  package mutating func identify(_ entry: Shortfall.Entry) async throws {
+    guard case .reused = presence(of: entry), let stored = try await read(entry.position),
+      try EntryHeader.parse(stored.payload).brokerEntryMetadata?.brokerTimestampMs == entry.storedAtMs
+    else { return }
+    identified.insert(entry)
   }
 
   // MARK: Backlogs
