@@ -163,6 +163,45 @@ def test_a_topic_that_a_standby_has_deleted_stops_a_planned_failover(voters):
         drill.cli("failover plan", "--to=eu")
 
 
+def test_a_deletion_still_stops_it_once_replication_has_recreated_the_topic(voters):
+    with AutoDrill(voters, "recreated", options=None) as drill:
+        drill.cli("failover run", "--to=us --yes")
+        for topic in ("repaired", "accepted"):
+            publish(drill, topic, range(10))
+            await_unloaded(drill)
+            voters.eu.admin("DELETE", f"persistent/{drill.namespace}/{topic}?force=true")
+            publish(drill, topic, [10])
+            await_lag(drill, f"{topic} after")
+            assert "eu has deleted messages" in drill.cli("failover run", "--to=eu --yes", code=1)
+            if topic == "repaired":
+                voters.run("replication", "refill", f"{drill.namespace}/{topic}", "--region=eu", "--replace", "--yes")
+        voters.run("accept-loss", "--link=us:eu", "--confirm=us:eu")
+        drill.await_ok()
+        drill.cli("failover run", "--to=eu --yes")
+        assert_backlog(drill, "eu", "repaired", range(11))
+
+
+def test_a_namespace_that_is_newer_than_the_snapshot_is_reported(voters):
+    take_snapshot(voters.eu)
+    with AutoDrill(voters, "newer", options=None) as drill:
+        publish(drill, "t", range(10))
+        await_unloaded(drill)
+        restore_snapshot(voters.eu)
+        await_lag(drill, f"eu no longer has {drill.namespace}")
+        drill.cli("replication refill", "--region=eu --yes")
+        drill.await_ok()
+        assert_backlog(drill, "eu", "t", range(10))
+
+
+def test_shared_ids_can_restart_after_an_origin_was_replaced(voters):
+    with AutoDrill(voters, "ids", options=None) as drill:
+        drill.cli("failover run", "--to=us --message-ids=shared --yes")
+        publish(drill, "t", range(10))
+        voters.run("replication", "refill", f"{drill.namespace}/t", "--region=us", "--replace", "--yes")
+        drill.cli("failover run", "--to=us --message-ids=shared --yes")
+        drill.await_ok()
+
+
 def test_a_second_survivor_that_collects_out_of_order_says_so(tmp_path):
     with Voters(tmp_path, ("us", "eu", "ap")) as voters, AutoDrill(voters, "order", "") as drill:
         for region in ("eu", "ap"):

@@ -91,14 +91,21 @@ package final class CopyAudit: Sendable {
       }
       publish()
       check.problem = nil
+      var gone: [NamespaceName] = []
       for namespace in all where !Task.isCancelled {
         var pass = CopyPass(of: namespace, in: region, by: broker)
         pass.pace = Self.pace * plan.withLockedValue { $0.count }
-        if let problem = await pass.run() { check.problem = check.problem ?? "\(namespace): \(problem)" }
+        guard let problem = await pass.run() else { continue }
+        if pass.isCopyGone, gone.count < Shortfalls.mostListed {
+          gone.append(namespace)
+        } else {
+          check.problem = check.problem ?? "\(namespace): \(problem)"
+        }
       }
+      check.refused = gone.isEmpty ? nil : gone
       if check.problem == nil { check.checkedAtMs = begunMs }
       publish()
-      await pauseUnlessCancelled(for: check.problem == nil ? Self.rest : Self.markInterval)
+      await pauseUnlessCancelled(for: check.problem == nil && gone.isEmpty ? Self.rest : Self.markInterval)
     }
   }
 

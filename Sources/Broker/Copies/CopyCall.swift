@@ -33,6 +33,13 @@ enum CopyCall: Codable, Sendable {
     var description: String { "it runs an earlier release" }
   }
 
+  /// A joined region's answer to `standing` if it lacks the namespace, or does not share it. It does not say which.
+  struct Refusal: Error, Codable, CustomStringConvertible {
+    let refusingIncarnation: UInt64
+
+    var description: String { "the namespace does not exist there, or is not shared" }
+  }
+
   case renew(seen: Lineage.Mark?)
   case standing(seen: Lineage.Mark?)
   case compare(copies: [CopySummary], isThorough: Bool)
@@ -52,7 +59,10 @@ enum CopyCall: Codable, Sendable {
       reply = try await broker.replication.messenger?.request(request, to: region)
     }
     guard let reply else { throw Unsupported() }
-    return try PolicyJSON.decode(Value.self, from: Array(reply.body), what: "answer of \(region)")
+    do { return try PolicyJSON.decode(Value.self, from: Array(reply.body), what: "answer of \(region)") } catch {
+      guard let refusal = try? PolicyJSON.decode(Refusal.self, from: Array(reply.body), what: "") else { throw error }
+      throw refusal
+    }
   }
 
   /// Both regions have checked their lineage when it returns.

@@ -14,6 +14,8 @@ package struct CopyPass {
 
   /// The pause for each topic, unless the other region is waiting for the result.
   var pace: Duration = .zero
+  /// Whether the other region refuses the namespace, although it has confirmed messages that this one retains.
+  private(set) var isCopyGone: Bool = false
   private let namespace: NamespaceName
   private let peer: String
   private let broker: Broker
@@ -34,8 +36,25 @@ package struct CopyPass {
       for _ in 0..<Self.attempts where try await attempt() { return problem }
       return "its copy changed during the comparison"
     } catch {
+      if let refusal = error as? CopyCall.Refusal {
+        incarnation = refusal.refusingIncarnation
+        isCopyGone = (try? await hasSharedMessages()) == true
+      }
       return String("\(error)".prefix(300))
     }
+  }
+
+  private func hasSharedMessages() async throws -> Bool {
+    var page: [TopicName] = []
+    repeat {
+      if pace > .zero, !page.isEmpty { try await pause(for: pace * page.count) }
+      page = try await broker.catalog.storedTopics(in: namespace, after: page.last, limit: Self.pageSize)
+      let copies: [CopySummary] = try await work(.summarize, on: page, isThorough: false).compactMap(\.summary)
+      if copies.contains(where: { $0.retainsSinceMs != nil && ($0.confirmed != nil || $0.received != nil) }) {
+        return true
+      }
+    } while page.count == Self.pageSize
+    return false
   }
 
   /// False if the result is outdated.

@@ -35,7 +35,13 @@ struct CopyResponder: Sendable {
     }
     switch call {
     case .renew(let seen): return try await renew(seen, for: sender)
-    case .standing(let seen): return try await standing(in: admitted(), seen, for: sender.region)
+    case .standing(let seen):
+      do { return try await standing(in: admitted(), seen, for: sender.region) } catch {
+        guard broker.policies.cachedCluster(sender.region) != nil,
+          (error as? BrokerError)?.kind == .unauthorized || (error as? PolicyError)?.code == .namespaceNotFound
+        else { throw error }
+        return CopyCall.Refusal(refusingIncarnation: broker.configuration.incarnation)
+      }
     case .compare(let copies, let isThorough):
       let namespace: NamespaceName = try admitted(copies.map(\.topic), atMost: CopyPass.pageSize)
       let record: CopyRecord = try await broker.policies.policies(for: namespace).copyRecord ?? CopyRecord()

@@ -17,7 +17,8 @@ struct AcceptLossCommand: AsyncParsableCommand {
       With --link, it accepts the gaps that the link has now; a gap that is added or grows later is reported again. \
       Either end of the link can record this. Gaps that a command caused, such as a skip, are accepted already.
 
-      With --copy, it accepts what a running region lacks of one namespace, so that the region can be elected again.
+      With --copy, it accepts what a running region lacks of one namespace, which ends its doubt. A blocked link, \
+      or a gap whose messages the active region retains, still prevents its election.
 
       Example: meridian accept-loss us --confirm us
       Example, for gaps: meridian accept-loss --link us:eu --namespace acme/orders --confirm us:eu

@@ -7,6 +7,8 @@ package struct CopyCheck: Codable, Hashable, Sendable {
   package var checkedAtMs: Int64?
   /// Why the latest pass was not whole.
   package var problem: String?
+  /// The namespaces whose messages the other region once had, and which it now refuses. It cannot report those itself.
+  package var refused: [NamespaceName]?
 
   package init(to: String) { self.to = to }
 }

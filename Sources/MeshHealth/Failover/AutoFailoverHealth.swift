@@ -149,7 +149,9 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
       all.append(
         finding(
           .warning, "no standby is eligible, so the loss of \(activeRegion) would cause no failover",
-          remedy: "A standby becomes eligible when it has caught up. Repair its link, or accept its gaps."))
+          remedy:
+            "A standby becomes eligible when it has caught up. Repair its link. If a topic has a gap, even an accepted one, "
+            + "run `meridian replication refill TOPIC --region STANDBY --replace`."))
     }
     if let held = latest.heldRegions?.joined(separator: " and ") {
       all.append(

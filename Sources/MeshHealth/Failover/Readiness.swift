@@ -69,9 +69,11 @@ package struct Readiness: Sendable {
   package var findings: [Finding] {
     // Consumers would skip the messages that the target lacks, although a refill can still fetch them.
     let stopsAtLoss: Bool = !isForced && target?.survey.home.region != to
-    let missing: [Finding] = Finding.all(in: HealthFacts(mesh.lag.filtered(link: nil, namespace: "\(namespace)")))
-      .with(.gap, .loss, .relayedLoss, .blockedRelay).filter { $0.subject.to == to }.atLeast(.warning)
-      .map { $0.code == .loss && stopsAtLoss ? $0.rated(.critical) : $0 }
+    let reported: [Finding] = Finding.all(in: HealthFacts(mesh.lag.filtered(link: nil, namespace: "\(namespace)")))
+      .with(.gap, .loss, .relayedLoss, .blockedRelay).filter { $0.subject.to == to }
+    let missing: [Finding] =
+      reported.atLeast(.warning).map { $0.code == .loss && stopsAtLoss ? $0.rated(.critical) : $0 }
+      + (stopsAtLoss && !isUnattended ? deletions(unlessAcceptedIn: reported.with(.gap)) : [])
     let transactions: [Finding]? = target.flatMap {
       TransactionCheck(
         namespace: namespace, target: to, survey: $0.survey, facts: topics, quorum: $0.policies.replicationQuorum
@@ -85,6 +87,20 @@ package struct Readiness: Sendable {
   }
 
   package var problems: [Finding] { findings.atLeast(.critical) }
+
+  /// Once replication has recreated a deleted topic, its watermark looks complete to the audit.
+  private func deletions(unlessAcceptedIn gaps: [Finding]) -> [Finding] {
+    sources.compactMap { source, observation in
+      guard case .topics(let facts) = observation,
+        !gaps.contains(where: { $0.subject.region == source && $0.severity == .notice })
+      else { return nil }
+      return finding(
+        .critical, .gap, "\(to) has deleted messages that \(source) retains in these topics",
+        items: facts.topics.filter { $0.isDeletedInTarget == true }.map(\.name),
+        remedy: "Run `meridian replication refill TOPIC --region \(to) --replace`. "
+          + "To accept the loss: `meridian accept-loss --link \(source):\(to) --namespace \(namespace)`.")
+    }
+  }
 
   /// Nil if it is about `items`, and there are none.
   func finding(

@@ -37,7 +37,8 @@ struct TargetFitness {
         severity, .rolledBack,
         "\(name) was restored from an older copy, and lacks messages that it published in these topics",
         items: target.facts.topics.filter { $0.isRolledBack == true }.map(\.name),
-        remedy: "Start it empty, and refill it: see docs/guides/rebuild-a-region.md"),
+        remedy:
+          "Run `meridian replication refill TOPIC --region \(name) --replace`, or see docs/guides/rebuild-a-region.md"),
     ]
   }
 

@@ -19,6 +19,8 @@ package struct CopyHealth: Codable, Sendable, Equatable {
   private let awaits: [String]
   private let groups: [Group]
   private let unlisted: Int
+  /// The region that has found the whole namespace missing.
+  private var refuses: String?
 
   /// Nil if there is nothing to report.
   package init?(_ record: CopyRecord?, of namespace: NamespaceName, in region: String, isActive: Bool) {
@@ -35,7 +37,27 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     }
   }
 
+  private init(refused namespace: NamespaceName, in region: String, from source: String) {
+    (self.namespace, self.region, refuses) = (namespace, region, source)
+    (isInDoubt, isActive, isRestored, awaits, groups, unlisted) = (true, false, false, [], [], 0)
+  }
+
+  static func all(in status: RegionStatus) -> [CopyHealth] {
+    (status.copies ?? [])
+      + (status.copyChecks ?? []).flatMap { check in
+        (check.refused ?? []).map { CopyHealth(refused: $0, in: check.to, from: status.region) }
+      }
+  }
+
   package var findings: [Finding] {
+    if let refuses {
+      return [
+        finding(
+          .doubt, "no longer has \(namespace), or no longer shares it with \(refuses)",
+          remedy: "Run `meridian replication refill \(namespace) --region \(region)`, "
+            + "or stop replicating it there with `meridian replication disable`.")
+      ]
+    }
     let listed: [Finding] = groups.map(finding)
     guard isInDoubt, !groups.contains(where: \.kind.isLoss) else { return listed }
     guard !awaits.isEmpty else {
@@ -109,7 +131,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
       code, isRollback && isActive ? .critical : .warning,
       of: .init(region: region, to: region, namespace: "\(namespace)"),
       "\(region) \(isRollback ? "was restored from an older copy, and " : "")\(text)",
-      remedy: remedy + accept,
+      remedy: refuses == nil ? remedy + accept : remedy,
       headline: code == .order
         ? "\(region) has messages of \(namespace) out of order" : "\(region) may lack messages of \(namespace)")
   }

@@ -165,7 +165,7 @@ package struct MeshView: Sendable {
     }
     lag.namespaces.sort { rank($0) > rank($1) }
     lag.withheld = withheldNotices
-    (lag.copies, lag.audits) = (currentStatuses.flatMap { $0.copies ?? [] }, currentStatuses.flatMap(LinkAudit.all))
+    (lag.copies, lag.audits) = (currentStatuses.flatMap(CopyHealth.all), currentStatuses.flatMap(LinkAudit.all))
     lag.renumberings = Renumbering.all(in: currentStatuses)
     lag.epochShortages = EpochShortage.all(in: currentStatuses)
     lag.autoFailover = AutoFailoverHealth.all(in: currentStatuses)

@@ -106,6 +106,11 @@ struct AutoFailoverRun: Sendable {
         return nil
       }
       let holder: AutoFailoverState? = status.voters[latest.activeRegion]
+      // It may take another region for the active one, and would then refuse a new policy.
+      if let holder, holder.isVoteLost == true, !latest.isDisabled {
+        let answer: AutoFailoverAnswer = try await voters.send(AutoFailoverOrder(.overrule), to: holder.voter)
+        return "\(holder.voter): \(answer.refusal ?? "the change is not confirmed")"
+      }
       if let holder, !latest.isDisabled {
         if holder.takeover != nil { return "\(holder.voter) has not finished its takeover" }
         guard holder.policy.mode != .off else { return "no other voter has confirmed it to \(holder.voter)" }

@@ -157,7 +157,8 @@ package struct FailoverPlan: Encodable, Sendable {
   func skippingSubscriptions(in mesh: FailoverMesh, timeout: Duration, acceptsExemptions: Bool) async throws
     -> [Finding]
   {
-    var situation: Readiness = Readiness(namespace, to: to)
+    var situation: Readiness = Readiness(
+      namespace, to: to, in: Readiness.Mesh(([to] + atRisk.map(\.region)).compactMap { mesh[$0]?.reports }))
     situation.acceptsExemptions = acceptsExemptions
     var deadline: ProgressDeadline = ProgressDeadline(TimeAmount(timeout), now: .now())
     for name in atRisk.map(\.region) where home.isActive(name) {

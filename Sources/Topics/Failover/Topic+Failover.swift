@@ -124,6 +124,10 @@ extension Topic {
     if runningReplicators.keys.contains(where: { drainable(to: $0)?.isContradicted == true }) {
       facts.isRolledBack = true
     }
+    for gap in runningReplicators[target]?.progress?.gaps ?? []
+    where gap.reason == .deleted && history.first(after: gap.from).map(gap.contains) == true {
+      facts.isDeletedInTarget = true
+    }
     facts.transactions = failoverTransactions(to: target)?.facts
     facts.readers = subscriptions.count - facts.subscriptions.count
     return facts

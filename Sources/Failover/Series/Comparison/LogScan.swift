@@ -68,6 +68,8 @@ package struct TailScan: LogScan {
     if entry.origin == origin {
       switch entry.content {
       case _ where entry.position == watermark: published = entry.published
+      // A refill has returned it, so it is stored after the watermark's place.
+      case _ where entry.position < watermark: break
       case .hidden: break
       case .immediateCommit: hasImmediateCommit = true
       case .visible, .undecided:
