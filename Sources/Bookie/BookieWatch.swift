@@ -160,6 +160,9 @@ extension BookieStorage {
           + "\(configuration.bookieID)`"
         : "it is read-only"
     }
-    return "no space is left for \(full.joined(separator: ", ")); delete topics or add disk space"
+    return "\(noSpaceProblem) is left for \(full.joined(separator: ", ")); delete topics or add disk space"
   }
 }
+
+/// The start of the problem that a full bookie registers. Brokers of all releases recognize it.
+package let noSpaceProblem: String = "no space"

@@ -1,5 +1,8 @@
 /// Why the metadata store refused or failed.
 public enum MetadataError: Error, Equatable, Sendable, CustomStringConvertible {
+  /// The start of the reason of a `storage` error that waiting for etcd can end.
+  package static let unusableCluster: String = "Cannot use the etcd cluster"
+
   /// The key's version is not the expected one: somebody else changed it. Read it and decide again.
   case versionMismatch(key: String)
   /// There is no such key.

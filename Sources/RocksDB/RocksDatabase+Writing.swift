@@ -53,11 +53,6 @@ extension RocksDatabase {
     }
   }
 
-  /// Syncs the write-ahead log: returns when logged changes made before are durable.
-  public func syncLog() throws {
-    try change("Syncing the log of") { handle, message in rocksdb_flush_wal(handle, 1, &message) }
-  }
-
   /// Compacts the whole key space, which gives back the space of deleted keys.
   public func compact() throws {
     try change("Compacting") { handle, _ in rocksdb_compact_range(handle, nil, 0, nil, 0) }

@@ -9,12 +9,6 @@ public struct RocksIterator {
   /// Whether the cursor stands on a key.
   public var isValid: Bool { rocksdb_iter_valid(handle) != 0 }
 
-  /// Moves to the first key.
-  public func seekToFirst() { rocksdb_iter_seek_to_first(handle) }
-
-  /// Moves to the last key.
-  public func seekToLast() { rocksdb_iter_seek_to_last(handle) }
-
   /// Moves to the first key at or after `key`.
   public func seek(_ key: UnsafeRawBufferPointer) {
     key.withCharacters { rocksdb_iter_seek(handle, $0, $1) }
@@ -33,9 +27,6 @@ public struct RocksIterator {
 
   /// Moves to the following key. The cursor must be valid.
   public func next() { rocksdb_iter_next(handle) }
-
-  /// Moves to the preceding key. The cursor must be valid.
-  public func prev() { rocksdb_iter_prev(handle) }
 
   /// The current key's bytes, valid until the cursor moves; empty when the cursor is not valid.
   public var unsafeKey: UnsafeRawBufferPointer {

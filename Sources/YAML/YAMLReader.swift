@@ -50,7 +50,7 @@ package struct YAMLReader {
     throw YAMLError(
       line: other.line, column: other.column,
       "composer: expected a single document in the stream in line \(place.line), column \(place.column)"
-        + " but found another document")
+        + " but found another document", kind: .secondDocument)
   }
 
   private mutating func node(_ event: Event) throws(YAMLError) -> YAMLNode {
@@ -92,7 +92,8 @@ package struct YAMLReader {
       if let name = key.string, let first = names.updateValue(key, forKey: name) {
         throw YAMLError(
           line: key.line, column: key.column,
-          "composer: found duplicate key '\(name)', first defined in line \(first.line), column \(first.column)")
+          "composer: found duplicate key '\(name)', first defined in line \(first.line), column \(first.column)",
+          kind: .duplicateKey)
       }
       pairs.append((key, try node(try next())))
     }
@@ -207,9 +208,13 @@ package struct YAMLReader {
 
 /// Why a text is no YAML document, and where.
 package struct YAMLError: Error, Equatable, CustomStringConvertible {
+  package enum Kind: Sendable { case syntax, duplicateKey, secondDocument }
+
+  package let kind: Kind
   package let description: String
 
-  init(line: Int, column: Int, _ problem: String) {
+  init(line: Int, column: Int, _ problem: String, kind: Kind = .syntax) {
+    self.kind = kind
     description = "\(line):\(column): error: \(problem)"
   }
 }

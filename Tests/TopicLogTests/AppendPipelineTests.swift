@@ -69,7 +69,7 @@ struct AppendPipelineTests {
     _ = pipeline.ledgerOpened()
     _ = pipeline.ledgerFailed()
     let end = TopicLogError.appendUndecided(topic: "t", reason: "r")
-    #expect(pipeline.closingFailed(end) == .failAll(end))
+    #expect(pipeline.stop(end) == .failAll(end))
     #expect(pipeline.append() == .refuse(end))
     #expect(pipeline.phase == .stopped)
   }

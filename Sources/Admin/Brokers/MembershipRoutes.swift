@@ -74,7 +74,7 @@ struct MembershipRoutes {
     }
     routes.get(PeerPaths.lag, needs: .observe) { _ in try .json(try await lag()) }
     routes.post(PeerPaths.request, needs: .operate) { request in
-      let answer = try await member.responder.answer(request.json(BrokerRequest.self, "inter-broker request"))
+      let answer = try await member.responder.answer(request.json(BrokerRequest.self, WireText.brokerRequest.rawValue))
       return AdminResponse(status: 200, contentType: "application/json", body: answer)
     }
   }

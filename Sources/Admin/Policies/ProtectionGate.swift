@@ -55,7 +55,7 @@ extension AdminServices {
         // This request came with the same release as protection, and changes nothing.
         _ = try await member.peers.ask(other, .backupBacklog(namespace: namespace)) as Int64
       } catch {
-        guard "\(error)".contains("inter-broker request") else {
+        guard WireText.brokerRequest.occurs(in: error) else {
           throw BrokerError.notReady("Cannot \(verb) \(namespace): failed to check broker \(other.broker): \(error)")
         }
         throw PolicyError(

@@ -62,7 +62,7 @@ final class TopicCapture: @unchecked Sendable {
       return outcome
     }
     let schemas: [SavedSchema] = try await readSchemas()
-    let copied: HistoryReader.Run = try await copy(after: step.from.position, through: end, to: packs, until: deadline)
+    let copied: CapturedRun = try await copy(after: step.from.position, through: end, to: packs, until: deadline)
     if copied.through < end {
       outcome.coveredThroughMs = copied.lastStoredMs.map { min($0 - 1, outcome.coveredThroughMs ?? .max) }
       outcome.hasMore = true
@@ -99,17 +99,17 @@ final class TopicCapture: @unchecked Sendable {
 
   /// Returns the last run, without its entries.
   private func copy(after start: Position, through end: Position, to packs: PackUploader, until deadline: NIODeadline)
-    async throws -> HistoryReader.Run
+    async throws -> CapturedRun
   {
     let id = SavedTopicID(name: topic.name, id: step.from.id)
-    var run = HistoryReader.Run(through: start)
+    var run = CapturedRun(through: start)
     while run.through < end, run.through == start || .now() < deadline {
       let after: Position = run.through
       let bytes: Int = min(Self.largestRead, max(MemoryBudget.smallPiece, context.memory.spare / 4))
       await context.memory.reserve(bytes)
       defer { context.memory.charge(-bytes) }
       run = try await withTimeout(context.timeout, on: topic.eventLoop) { [topic] in
-        try await HistoryReader(topic: topic).read(after: after, through: end, maxBytes: bytes)
+        try await CapturedRun.read(topic, after: after, through: end, maxBytes: bytes)
       }
       // One entry can be far larger than the read that was asked for.
       let excess: Int = max(0, run.entries.byteCount - bytes)

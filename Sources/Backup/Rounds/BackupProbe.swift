@@ -47,7 +47,7 @@ struct BackupProbe: Sendable {
     do {
       answer = try await site.send(.probe(policy: policy, pack: pack), to: session)
     } catch {
-      let isEarlier: Bool = "\(error)".contains("inter-broker request")
+      let isEarlier: Bool = WireText.brokerRequest.occurs(in: error)
       return isEarlier ? "its release has no backups; upgrade all brokers first" : "\(error)"
     }
     if let failure = answer.failure {

@@ -103,7 +103,7 @@ public final class MessageInspector: Sendable {
       return try await message(at: position, of: name)
     }
     do {
-      guard number > 0, let entry = try await topic.existingSubscription(subscription).peek(number) else {
+      guard number > 0, let entry = try await topic.subscriptions.existing(subscription).peek(number) else {
         throw missing
       }
       return try Self.peeked(entry)

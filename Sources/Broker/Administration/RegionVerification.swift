@@ -77,7 +77,7 @@ package final class RegionVerification: VerifySite {
   private func logCopy(of name: TopicName) async throws -> TopicCopy {
     if try await catalog.exists(name) {
       if let copy: TopicCopy = try await peers.askOwner(of: name, .verifiedCopy) { return copy }
-      return try await topics.existingTopic(name).perform { $0.verifiedCopy }
+      return try await topics.existingTopic(name).perform { VerifiedTopic($0).copy }
     }
     var copy: TopicCopy = TopicCopy(origin: origin, plan: context.policies.replicationPlan(of: name))
     guard let namespace = context.policies.cachedPolicies(for: name.namespace) else { return copy }
@@ -91,6 +91,6 @@ package final class RegionVerification: VerifySite {
 
   package func digests(of name: TopicName, _ request: DigestRequest) async throws -> DigestPage {
     if let page: DigestPage = try await peers.askOwner(of: name, .digests(request: request)) { return page }
-    return try await topics.existingTopic(name).digestPage(request)
+    return try await VerifiedTopic(topics.existingTopic(name)).digestPage(request)
   }
 }

@@ -43,7 +43,7 @@ public final class SubscriptionAdmin: Sendable {
     case .persistent(let topic):
       return try await topic.onLoop {
         let names: [String] = $0.subscriptions.values.filter { $0.isDurable || !onlyDurable }.map(\.name)
-        return (onlyDurable ? names : names + $0.internalSubscriptionNames).sorted()
+        return (onlyDurable ? names : names + $0.compactor.subscriptionNames).sorted()
       }
     case .nonPersistent(let topic): return try await topic.subscriptionNames()
     }
@@ -67,7 +67,7 @@ public final class SubscriptionAdmin: Sendable {
         )
       }
     }
-    return try await topics.existingTopic(name).onLoop { $0.durableSubscriptions.map { SubscriptionSettings($0) } }
+    return try await topics.existingTopic(name).onLoop { $0.subscriptions.durable.map { SubscriptionSettings($0) } }
   }
 
   /// Gives a partition the subscriptions that the other partitions have.
@@ -112,7 +112,7 @@ public final class SubscriptionAdmin: Sendable {
       }
       var initial = initial
       if case .at(let id) = initial { initial = .at(try await idResolver.requireResolved(id, in: topic).position) }
-      _ = try await topic.openSubscription(
+      _ = try await topic.subscriptions.open(
         subscription, initial: initial, properties: properties, isReplicated: isReplicated)
     }
   }
@@ -122,7 +122,7 @@ public final class SubscriptionAdmin: Sendable {
     if try await peers.passOn(.unsubscribe(name: subscription, force: force), for: name) { return }
     try await onEachPartition(name) { topic in
       switch topic {
-      case .persistent(let topic): try await topic.deleteSubscription(subscription, force: force)
+      case .persistent(let topic): try await topic.subscriptions.delete(subscription, force: force)
       case .nonPersistent(let topic): try await topic.deleteSubscription(subscription, force: force)
       }
     }
@@ -141,7 +141,7 @@ public final class SubscriptionAdmin: Sendable {
         .preconditionFailed,
         "Cannot replicate subscription \(subscription): this broker runs with enableReplicatedSubscriptions=false")
     }
-    try await topic.setReplicated(isOn, subscription: subscription)
+    try await topic.subscriptionSync.setReplicated(isOn, subscription: subscription)
   }
 
   /// Makes the first message stored at or after a time the next one for the subscription.
@@ -217,7 +217,7 @@ public final class SubscriptionAdmin: Sendable {
     }
     try await onEachPartition(name) { topic in
       guard case .persistent(let topic) = topic else { return }
-      for subscription in try await topic.onLoop({ $0.durableSubscriptions }) {
+      for subscription in try await topic.onLoop({ $0.subscriptions.durable }) {
         try await subscription.expireMessages(storedBeforeMs: cutoff)
       }
     }
@@ -269,7 +269,7 @@ public final class SubscriptionAdmin: Sendable {
     async throws -> Value
   {
     do {
-      return try await body(topic.existingSubscription(name))
+      return try await body(topic.subscriptions.existing(name))
     } catch let error as SubscriptionError {
       throw BrokerError(error)
     }
@@ -284,7 +284,7 @@ public final class SubscriptionAdmin: Sendable {
         throw BrokerError(.notAllowed, "\(topic.name) is not persistent: it has no backlog")
       }
       do {
-        _ = try await body(topic.existingSubscription(subscription))
+        _ = try await body(topic.subscriptions.existing(subscription))
       } catch let error as SubscriptionError {
         throw BrokerError(error)
       }

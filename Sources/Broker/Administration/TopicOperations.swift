@@ -73,7 +73,7 @@ public final class TopicOperations: Sendable {
     for case .persistent(let topic) in directory.all {
       topic.eventLoop.execute {
         topic.maintenance.makeDue(.backlogAge)
-        topic.checkBacklogQuotas(nowMs: WallClock.nowMs())
+        topic.backlog.checkQuotas(nowMs: WallClock.nowMs())
       }
     }
   }
@@ -81,13 +81,13 @@ public final class TopicOperations: Sendable {
   /// Starts compacting a topic or one partition. Throws `conflict` while an earlier request is in progress.
   public func compactTopic(_ name: TopicName) async throws {
     if try await peers.passOn(.compact, for: name) { return }
-    try await topics.existingTopic(name).compact()
+    try await topics.existingTopic(name).compactor.compact()
   }
 
   /// The state of the last compaction of a topic or one partition.
   public func compactionStatus(of name: TopicName) async throws -> CompactionStatus {
     if let status: CompactionStatus = try await peers.askOwner(of: name, .compactionStatus) { return status }
-    return try await topics.existingTopic(name).compactionStatus()
+    return try await topics.existingTopic(name).compactor.status()
   }
 
   /// Starts to offload the closed ledgers that end before `position`.

@@ -132,7 +132,7 @@ package struct BackupTopics: Sendable {
   /// Closes a topic after a visit, unless it is needed.
   package func leave(_ name: TopicName) async {
     guard let topic: Topic = loaded(name),
-      await topic.perform({ $0.prepareUnloading(nowMs: WallClock.nowMs()) }) == .ready
+      await topic.perform({ $0.usage.prepareUnloading(nowMs: WallClock.nowMs()) }) == .ready
     else { return }
     await broker.directory.remove(name, unlessWantedAfterMs: .min) { await broker.indexer.close($0) }
   }

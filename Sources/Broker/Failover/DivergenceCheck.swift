@@ -82,7 +82,7 @@ struct DivergenceCheck: Sendable {
       return part
     }
     let cut: Position = cuts[name.description] ?? .earliest
-    if let active = home.region, let found = try await topic.divergence(from: active, after: cut) {
+    if let active = home.region, let found = try await DivergentEntries(of: topic, from: active).summary(after: cut) {
       part.divergence = [found]
     }
     return part

@@ -93,7 +93,7 @@ extension FailoverOrder {
     } else {
       names.formUnion(hidden.names.prefix(Self.loadLimit))
       let unlisted: Int = max(0, hidden.total - Self.loadLimit) + evident.total - evident.names.count
-      if unlisted > 0 { rest.pending = ["\(unlisted) more unloaded topics are not fully replicated"] }
+      if unlisted > 0 { rest.pending = ["\(unlisted) more unloaded topics \(WireText.unreplicatedTopics.rawValue)"] }
     }
     rest.covered = (evident.names + find { !isNeeded($0) && flaw($0) == nil }.names)
       .filter { !names.contains($0) && broker.context.owns($0) }

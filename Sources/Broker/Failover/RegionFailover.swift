@@ -306,7 +306,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     if let page: DivergencePage = try await broker.peers.askOwner(of: topic, .divergentEntries(after: position)) {
       return page
     }
-    return try await broker.topics.existingTopic(topic).divergencePage(from: active, after: position)
+    return try await DivergentEntries(of: broker.topics.existingTopic(topic), from: active).page(after: position)
   }
 
   package func voidPage(_ query: VoidQuery) async throws -> VoidPage {
@@ -315,7 +315,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     case .search(nil): break
     }
     if let page: VoidPage = try await broker.peers.askOwner(of: query.topic, .voidPage(query: query)) { return page }
-    return try await broker.topics.existingTopic(query.topic).voidPage(query)
+    return try await VoidScan(of: broker.topics.existingTopic(query.topic)).page(query)
   }
 
   private static func checked(_ position: Position) throws -> Position {

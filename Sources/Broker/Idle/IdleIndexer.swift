@@ -28,7 +28,7 @@ final class IdleIndexer: Sendable {
   /// Closes a topic, and puts it in the index.
   func close(_ loaded: LoadedTopic) async {
     guard case .persistent(let topic) = loaded else { return await loaded.close() }
-    let (idleSinceMs, dormancy) = await topic.eventLoop.perform { (topic.idleSinceMs, topic.dormancy) }
+    let (idleSinceMs, dormancy) = await topic.eventLoop.perform { (topic.usage.idleSinceMs, topic.usage.dormancy) }
     await topic.close { log in
       guard let log else { return }
       var idle: IdleTopic = IdleTopic(log, idleSinceMs: idleSinceMs ?? WallClock.nowMs())

@@ -176,8 +176,10 @@ final class IdleJobs: Sendable {
         "failed to load a topic for maintenance", metadata: ["topic": "\(name)", "reason": "\(error)"])
     }
     guard case .persistent(let topic) = loaded else { return }
-    if await topic.visit(idleSinceMs: idleSinceMs, including: slow) { await inactiveDeleter.deleteInactive(topic) }
-    if await topic.perform({ $0.prepareUnloading(nowMs: WallClock.nowMs()) }) == .ready {
+    if await topic.maintenance.visit(idleSinceMs: idleSinceMs, including: slow) {
+      await inactiveDeleter.deleteInactive(topic)
+    }
+    if await topic.perform({ $0.usage.prepareUnloading(nowMs: WallClock.nowMs()) }) == .ready {
       await directory.remove(name, unlessWantedAfterMs: .min) { await self.indexer.close($0) }
     }
     await topic.perform { $0.log.trimFloor = nil }

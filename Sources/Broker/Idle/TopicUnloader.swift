@@ -60,7 +60,7 @@ final class TopicUnloader: Sendable {
         let count: Int = min(Self.unloadingWidth, end - next, max(excess, expired - next))
         guard count > 0 else { break }
         for (candidate, readiness) in await onLoops(
-          of: all[next..<next + count], { $0.topic.prepareUnloading(nowMs: nowMs) })
+          of: all[next..<next + count], { $0.topic.usage.prepareUnloading(nowMs: nowMs) })
         {
           switch readiness {
           case .busy: break
@@ -99,7 +99,7 @@ final class TopicUnloader: Sendable {
     let held: Set<TopicName> = holder.heldNames
     var unwanted: [Candidate] = directory.unwanted(sinceMs: limitMs)
     if !held.isEmpty { unwanted.removeAll { held.contains($0.topic.name) } }
-    let all: [Candidate] = await onLoops(of: unwanted) { $0.topic.idleSinceMs }.compactMap { candidate, usedMs in
+    let all: [Candidate] = await onLoops(of: unwanted) { $0.topic.usage.idleSinceMs }.compactMap { candidate, usedMs in
       usedMs.map { (candidate.topic, max($0, candidate.idleSinceMs)) }
     }
     // Sorting indexes leaves the topics' memory untouched, except for ties.

@@ -307,6 +307,6 @@ package final class GlobalDeleter: Sendable {
 
   func sendingRegions(of name: TopicName) async throws -> [String] {
     if let regions: [String] = try await peers.askOwner(of: name, .sendingRegions) { return regions }
-    return try await topics.storedTopic(name)?.perform { $0.sendingRegions } ?? []
+    return try await topics.storedTopic(name)?.perform { $0.usage.sendingRegions } ?? []
   }
 }

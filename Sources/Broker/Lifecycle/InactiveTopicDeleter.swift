@@ -49,17 +49,17 @@ final class InactiveTopicDeleter: Sendable {
       context.logger.debug(
         "skipped deletion of an inactive topic", metadata: ["topic": "\(topic.name)", "reason": "\(error)"])
     }
-    await topic.perform { $0.inactiveDeletionEnded() }
+    await topic.perform { $0.usage.inactiveDeletionEnded() }
   }
 
   private func deleteIfUnneeded(_ topic: Topic) async throws {
-    let regions = await topic.perform { $0.regionsToAsk }
+    let regions = await topic.perform { $0.usage.regionsToAsk }
     if let messenger = replication.messenger, !regions.isEmpty {
       let owner: SlotOwner = SlotOwner(path: topic.name.namespace.description)
       try await questions.withSlot(for: owner) { (_: FairLimit.Slot) async throws -> Void in
         let waiting = try await requireUnneeded(topic.name, in: regions, isRelease: false, messenger)
         try await requireStillInactive(topic, regions)
-        for region in waiting { try await topic.allowDeletion(in: region) }
+        for region in waiting { try await topic.usage.allowDeletion(in: region) }
         _ = try await requireUnneeded(topic.name, in: waiting, isRelease: true, messenger)
       }
       try await requireStillInactive(topic, regions)
@@ -71,7 +71,8 @@ final class InactiveTopicDeleter: Sendable {
 
   /// The answers say nothing about messages that were published, or regions that were added, while they were on their way.
   private func requireStillInactive(_ topic: Topic, _ asked: [String]) async throws {
-    guard await topic.perform({ $0.isForsaken(nowMs: WallClock.nowMs()) && $0.regionsToAsk == asked }) else {
+    guard await topic.perform({ $0.usage.isForsaken(nowMs: WallClock.nowMs()) && $0.usage.regionsToAsk == asked })
+    else {
       throw BrokerError(.preconditionFailed, "Topic \(topic.name) is in use again")
     }
   }
@@ -111,6 +112,6 @@ final class InactiveTopicDeleter: Sendable {
     {
       return TopicUse(need: "the topic has subscriptions")
     }
-    return try await topics.storedTopic(name)?.use(askedBy: region, isRelease: isRelease) ?? TopicUse()
+    return try await topics.storedTopic(name)?.usage.use(askedBy: region, isRelease: isRelease) ?? TopicUse()
   }
 }

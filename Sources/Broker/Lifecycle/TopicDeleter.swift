@@ -80,7 +80,7 @@ public final class TopicDeleter: Sendable {
       // Checked and closed in one: nobody can publish in between. Nothing that may fail comes behind that but the removal,
       // after which a topic that is still there is loaded anew.
       try await topics.existingTopic(name).onLoop { topic in
-        if end == .forsaken { try topic.requireForsaken() } else { try topic.requireDeletable() }
+        if end == .forsaken { try topic.usage.requireForsaken() } else { try topic.usage.requireDeletable() }
         topic.beginClosing(.subscriptionDeleted)
       }
     }
@@ -103,7 +103,7 @@ public final class TopicDeleter: Sendable {
     // A forced deletion must also work for a topic that cannot be loaded.
     let topic: Topic? = end == .forced ? topics.loadedTopic(name) : try await topics.existingTopic(name)
     let isEmpty: Bool? = try await topic?.onLoop { topic in
-      if end != .forced { try topic.requireDeletable() }
+      if end != .forced { try topic.usage.requireDeletable() }
       return topic.history.first(after: .earliest) == nil && topic.lifecycle.pendingAppends == 0
     }
     if isEmpty != true { try await context.policies.markSeries(.deletion, by: name) }
@@ -340,7 +340,7 @@ public final class TopicDeleter: Sendable {
     case .persistent(let topic):
       try await topic.onLoop { topic in
         // A deletion in all regions cannot see their backlogs, so any subscription stops it.
-        if ignoringReplication { try topic.requireNoClients() } else { try topic.requireDeletable() }
+        if ignoringReplication { try topic.usage.requireNoClients() } else { try topic.usage.requireDeletable() }
         topic.lifecycle.isReserved = true
       }
     }

@@ -55,7 +55,7 @@ package final class LinkInbox: Sendable {
   /// Returns the encoded reply.
   func handle(kind: UInt32, body: Data, from sender: LinkSender) async throws -> Data {
     guard let handler = LinkMessageKind(rawValue: kind).flatMap({ kind in handlers.withLockedValue { $0[kind] } })
-    else { throw BrokerError(.unsupported, "This broker does not support link messages of kind \(kind)") }
+    else { throw BrokerError(.unsupported, "This broker \(WireText.unsupportedLinkMessage.rawValue) \(kind)") }
     do {
       return try await handler(body, sender)
     } catch let refusal as PolicyError {

@@ -49,13 +49,13 @@ final class MessageIDResolver: Sendable {
     }
     if ids?.isAmbiguous(id) == true { return nil }
     let (isForeign, issuer, regions) = await topic.perform {
-      ($0.isForeign(id), $0.issuer(of: id), $0.policies.plan.remoteClusters.sorted())
+      (IDTranslation($0).isForeign(id), IDTranslation($0).issuer(of: id), $0.policies.plan.remoteClusters.sorted())
     }
     guard isForeign else { return ResolvedID(position: stored, isExact: true) }
     var place = await askReadPosition(stored, of: topic.name, in: issuer.map { [$0.region] } ?? regions)
-    if place == nil, let issuer { place = try await topic.knownReadPosition(at: stored, of: issuer) }
+    if place == nil, let issuer { place = try await IDTranslation(topic).knownReadPosition(at: stored, of: issuer) }
     guard let place else { return nil }
-    let found = try await topic.position(
+    let found = try await IDTranslation(topic).position(
       of: place, hasPulsarPeer: regions.contains { replication.messenger?.peer($0) == .pulsar })
     return ResolvedID(position: found.position, isExact: found.isExact)
   }
@@ -70,7 +70,7 @@ final class MessageIDResolver: Sendable {
   func requireLocal(_ id: Position, in topic: Topic) async throws -> Position {
     guard await mayHaveForeignIDs(topic), ClientMessageIDs.isMessage(id) else { return id }
     if let start = try await numbering(of: topic).start(at: id), start.isExact { return start.position }
-    if await topic.perform({ $0.isForeign(id) }) { throw foreignID(id, topic) }
+    if await topic.perform({ IDTranslation($0).isForeign(id) }) { throw foreignID(id, topic) }
     return ClientMessageIDs.stored(id)
   }
 
@@ -110,7 +110,7 @@ final class MessageIDResolver: Sendable {
 
   func readPosition(at position: Position, of name: TopicName) async throws -> ReadPosition {
     if let place: ReadPosition = try await peers.askOwner(of: name, .readPosition(at: position)) { return place }
-    return try await topics.storedTopic(name)?.readPosition(at: position) ?? ReadPosition()
+    return try await topics.storedTopic(name).map(IDTranslation.init)?.readPosition(at: position) ?? ReadPosition()
   }
 
   /// Replaces a reader's start id with a local position. A reader with an unknown id starts at the oldest message.
@@ -133,7 +133,8 @@ final class MessageIDResolver: Sendable {
     spec.start?.position = start.position
     if start.isExact { ids.alias = (start.position, id) }
     if ids.numbering.isShared {
-      let isRaised: Bool = await topic.idsFall(below: id, from: start.position, in: ids.numbering, for: spec.options)
+      let isRaised: Bool = await IDTranslation(topic).idsFall(
+        below: id, from: start.position, in: ids.numbering, for: spec.options)
       context.logger.debug(
         "resolved a start ID",
         metadata: ["topic": "\(topic.name)", "id": "\(id)", "position": "\(start.position)", "raised": "\(isRaised)"])

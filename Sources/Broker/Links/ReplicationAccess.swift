@@ -44,7 +44,9 @@ package final class ReplicationAccess: Sendable {
     guard try supports(Request.kind, region, in: namespace) else { return nil }
     do { return try await messenger?.route(message, to: region) } catch {
       // Relays pass on only the text of a refusal.
-      guard "\(error)".hasSuffix("does not support link messages of kind \(Request.kind.rawValue)") else { throw error }
+      guard "\(error)".hasSuffix("\(WireText.unsupportedLinkMessage.rawValue) \(Request.kind.rawValue)") else {
+        throw error
+      }
       return nil
     }
   }

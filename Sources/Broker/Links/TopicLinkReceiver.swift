@@ -122,7 +122,7 @@ final class TopicLinkReceiver: Sendable {
       throw BrokerError.notReady("Topic \(name) is not loaded on this broker: reopen the replication stream")
     }
     var reply = LinkSubscriptionsReply()
-    reply.replies = try await topic.receive(reports, from: sender.region).map { .init($0.encoded) }
+    reply.replies = try await topic.subscriptionSync.receive(reports, from: sender.region).map { .init($0.encoded) }
     return reply
   }
 
@@ -142,9 +142,9 @@ final class TopicLinkReceiver: Sendable {
       }
       return RelayedReports(items: replies.map { Data($0.encoded) }, loadID: 0)
     }
-    let loadID: Int64 = await topic.perform { $0.exchange(loadID: relayed.loadID, with: region) }
+    let loadID: Int64 = await topic.perform { $0.subscriptionSync.exchange(loadID: relayed.loadID, with: region) }
     return RelayedReports(
-      items: try await topic.receive(reports, from: region).map { Data($0.encoded) }, loadID: loadID)
+      items: try await topic.subscriptionSync.receive(reports, from: region).map { Data($0.encoded) }, loadID: loadID)
   }
 
   private static func decode(reports: [Data]) throws -> [SubscriptionReport] {

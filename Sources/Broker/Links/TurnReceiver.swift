@@ -81,7 +81,7 @@ final class TurnReceiver: Sendable {
     }
     return try await topic.eventLoop.submit {
       var owed: OwedEntries = try topic.order.owed(to: destination)
-      owed.retainsFor = topic.history.first(after: .earliest) == nil ? [] : topic.regionsToAsk
+      owed.retainsFor = topic.history.first(after: .earliest) == nil ? [] : topic.usage.regionsToAsk
       return owed
     }.get()
   }

@@ -112,5 +112,5 @@ extension BrokerRequest.Order {
 
 extension BrokerError {
   /// Whether a broker failed to decode a request, as one of an earlier release does during a rolling upgrade.
-  var isUnknownOrder: Bool { message.contains("inter-broker request") }
+  var isUnknownOrder: Bool { message.contains(WireText.brokerRequest.rawValue) }
 }

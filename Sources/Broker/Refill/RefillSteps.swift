@@ -75,13 +75,13 @@ final class RefillSteps: Sendable {
       answer.note = try await topics.existingTopic(name).restore(subscription, from: region)
       if order.topic != nil { try await saved.remove(subscription.name) }
     case .examine(let question, let position):
-      answer.evidence = try await topicIfPresent(name)?.examine(question, after: position)
+      answer.evidence = try await topicIfPresent(name).map(TopicVerdicts.init)?.examine(question, after: position)
     case .hide(let id, let transactions):
       try await requirePreparation(id, of: name, mustCover: false)
-      try await topicIfPresent(name)?.hide(transactions)
+      try await topicIfPresent(name).map(TopicVerdicts.init)?.hide(transactions)
     case .keepInputs(let id, let inputs, let region):
       try await requirePreparation(id, of: name)
-      try await topics.existingTopic(name).keep(inputs, reportedBy: region)
+      try await TopicVerdicts(topics.existingTopic(name)).keep(inputs, reportedBy: region)
     }
     return answer
   }

@@ -205,7 +205,7 @@ public final class TopicStatistics: Sendable {
     for topics in byLoop.values {
       due += await topics[0].eventLoop.perform {
         topics.compactMap { topic -> AgeReading? in
-          guard let start = topic.unreadBacklogStart else { return nil }
+          guard let start = topic.backlog.unreadStart else { return nil }
           return AgeReading(name: topic.name, topic: topic, position: start.position, lastReadMs: start.lastReadMs)
         }
       }
@@ -218,7 +218,7 @@ public final class TopicStatistics: Sendable {
   }
 
   private func take(_ reading: AgeReading) async throws {
-    if let topic = reading.topic { return try await topic.readBacklogAge(at: reading.position) }
+    if let topic = reading.topic { return try await topic.backlog.readAge(at: reading.position) }
     guard let entry = try await context.loader.readStored(reading.position, of: reading.name, on: context.group.next())
     else {
       return

@@ -253,13 +253,14 @@ extension ClientSession {
     }
     flushOutboxes()
     run(needing: Permission(.consume, loaded.name, subscription: name)) { [numbering = sink.ids.numbering, library] in
-      let subscription = try await topic.existingSubscription(name)
+      let subscription = try await topic.subscriptions.existing(name)
       if command.hasMessageID {
         let id = MessageIDData(command.messageID)
         let target = try await self.broker.idResolver.requireResolved(id.position, in: topic, ids: numbering.local)
         // A reader brings the ID when it reconnects, and gets higher ones then.
         if subscription.isDurable, library.dropsMessagesBelowSeek, numbering.isShared,
-          await topic.idsFall(below: id.position, from: target.position, in: numbering, for: consumer.options)
+          await IDTranslation(topic).idsFall(
+            below: id.position, from: target.position, in: numbering, for: consumer.options)
         {
           throw BrokerError(
             .notAllowed,
@@ -294,7 +295,7 @@ extension ClientSession {
     run(needing: Permission(.consume, loaded.name, subscription: name)) {
       let end: Position? = isShared ? await topic.quorumEnd() : nil
       let isCompacted: Bool = consumer.options.wantsCompacted
-      let last = try await isCompacted ? topic.lastCompactedMessageID(through: end) : topic.lastMessageID(through: end)
+      let last = try await isCompacted ? topic.compactor.lastMessageID(through: end) : topic.lastMessageID(through: end)
       let markDelete = try await topic.onLoop { topic in
         topic.subscriptions[name].map { isCompacted ? $0.compactedMarkDelete : $0.markDelete }
       }

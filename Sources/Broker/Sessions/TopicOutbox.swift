@@ -85,7 +85,7 @@ final class TopicOutbox: @unchecked Sendable {
       switch request {
       case .publish(let topic, let producer, let run): topic.publish(producer, run, nowMs: nowMs)
       case .closeProducer(let topic, let producer, let requestID): topic.close(producer, requestID: requestID)
-      case .completeStream(let topic, let producer): topic.noteComplete(producer)
+      case .completeStream(let topic, let producer): topic.inbound.noteComplete(producer)
       case .flow(let consumer, let permits): consumer.flow(permits: permits)
       case .acknowledge(let consumer, let ids, let reply):
         // One that was sent away says it again where it comes back: here it would be lost, and confirmed.
@@ -95,7 +95,7 @@ final class TopicOutbox: @unchecked Sendable {
       case .acknowledgeCumulative(let topic, let consumer, var id, let reply):
         guard consumer.isAttached else { continue }
         // Another region's range can lie between two ledgers of this log.
-        if case .persistent(let topic) = topic, topic.isForeign(id.position) { id.position = .earliest }
+        if case .persistent(let topic) = topic, IDTranslation(topic).isForeign(id.position) { id.position = .earliest }
         let error = consumer.acknowledgeCumulative(id)
         reply?(error)
       case .acknowledgeInTransaction(let ack, let topic, let subscription, let consumer):

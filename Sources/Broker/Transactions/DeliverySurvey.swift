@@ -19,7 +19,7 @@ struct DeliverySurvey: Sendable {
     let startMs: Int64 = WallClock.nowMs()
     let facts: FailoverFacts = try await broker.failover.facts(of: namespace, to: region)
     // That note is about settled topics, which have delivered everything.
-    if let problem = facts.problems.first(where: { !$0.hasSuffix("are not fully replicated") }) {
+    if let problem = facts.problems.first(where: { !$0.hasSuffix(WireText.unreplicatedTopics.rawValue) }) {
       throw BrokerError.notReady(problem)
     }
     var lagMs: Int64 = 0

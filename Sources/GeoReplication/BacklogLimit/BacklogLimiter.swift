@@ -89,7 +89,11 @@ final class BacklogLimiter: Sendable {
           else {
             continue
           }
-          if let cut { replicator.dropBacklog(cut, within: budget) } else { replicator.topic.disconnectHeldProducers() }
+          if let cut {
+            replicator.dropBacklog(cut, within: budget)
+          } else {
+            replicator.topic.producers.disconnectClients()
+          }
         }
       }
     }

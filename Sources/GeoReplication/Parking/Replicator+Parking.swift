@@ -37,7 +37,7 @@ extension Replicator: ParkableReplicator {
   /// Called every second.
   func unparkIfNeeded() {
     guard isParked else { return }
-    if case .paused? = obstacle, topic.idleSinceMs != nil, !topic.owesReports(to: link.remote) { return }
+    if case .paused? = obstacle, topic.usage.idleSinceMs != nil, !topic.owesReports(to: link.remote) { return }
     isParked = false
     if state.stage.isConnecting { abandonStream() }
     retryNow()

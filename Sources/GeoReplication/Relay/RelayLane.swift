@@ -125,7 +125,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     window = LinkWindow(bounds: configuration.replicator.window)
     window.begin(roundTrip: link.status.pathRoundTrip)
     link.openStream(
-      of: topic.name, partitions: 0, onlyExisting: true, isCompacted: topic.isCompacted, origin: route.origin,
+      of: topic.name, partitions: 0, onlyExisting: true, isCompacted: topic.compactor.isRequiredOfCopies,
+      origin: route.origin,
       producerID: stream.producerID,
       epoch: 0, on: connection
     ).whenComplete { [self] result in

@@ -166,7 +166,7 @@ extension Replicator {
     saveProperties()
     onConfirmation?()
     relay?.renewGrant()
-    if state.stage.flow != nil { topic.replicationStreamOpened(to: link.remote) }
+    if state.stage.flow != nil { topic.subscriptionSync.streamOpened(to: link.remote) }
     if state.isStuck {
       topic.marks.note(.restore)
       logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])

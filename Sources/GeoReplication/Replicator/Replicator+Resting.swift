@@ -19,7 +19,7 @@ extension Replicator {
     saveProperties()
   }
 
-  func settle() { if canSettle { rest(expectsCopy: topic.needsCopies) } }
+  func settle() { if canSettle { rest(expectsCopy: topic.usage.needsCopies) } }
 
   func allowDeletion() {
     guard state.remote.expectsCopy else { return }
@@ -41,7 +41,7 @@ extension Replicator {
         || RemoteCopy(of: topic, in: link.remote).isSending
     else { return }
     // The topic's maintenance lets the replicator rest again.
-    topic.wakeMaintenance()
+    topic.maintenance.wake()
     if cursor.properties[.settled] != nil { saveProperties() }
     perform(state.wake())
   }
@@ -54,7 +54,7 @@ extension Replicator {
     else {
       return
     }
-    topic.wakeMaintenance()
+    topic.maintenance.wake()
     perform(state.reportIdle())
   }
 

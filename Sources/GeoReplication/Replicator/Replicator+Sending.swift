@@ -23,7 +23,7 @@ extension Replicator {
     let isHeld: Bool = reviewTransactionHold()
     guard let stream else { return }
     if isHeld || !startRead(on: stream) { stream.withdraw() }
-    if stream.mode != .watermark { topic.advanceMarkers(stored: state.acknowledged, in: link.remote) }
+    if stream.mode != .watermark { topic.subscriptionSync.advanceMarkers(stored: state.acknowledged, in: link.remote) }
   }
 
   /// A replicator is stopped a moment after its region was removed from the policy, and sends nothing in between (R3).

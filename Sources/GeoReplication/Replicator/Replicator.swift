@@ -164,7 +164,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     noteEndedTransactions()
     if state.isCopyDeleted { wake() }
     repeatIdleReport(now: now)
-    if isToPulsar { topic.tickMarkers() }
+    if isToPulsar { topic.subscriptionSync.tickMarkers() }
     lookAtOldest()
     pump()
   }
@@ -254,7 +254,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
         link.openStream(
           of: topic.name, partitions: partitions, gaps: stream.gapDelivery == .onOpen ? state.remote.gaps : nil,
           onlyExisting: keepsDeleted || state.stage.isReportingIdle,
-          isCompacted: topic.isCompacted && topic.localCounters.messages > 0,
+          isCompacted: topic.compactor.isRequiredOfCopies && topic.localCounters.messages > 0,
           restored: state.remote.isNew(connection.peer?.incarnation) ? RestoredKeys.announcement(of: topic) : nil,
           producerID: stream.producerID, epoch: epoch, on: connection,
           onAnswer: { stream.noteAnswer(promised: $0, $1) }

@@ -57,8 +57,8 @@ public struct TopologyFile {
   }
 
   private static func remedy(for error: YAMLError) -> String {
-    if error.description.contains("duplicate key") { return "; remove one of the two" }
-    return error.description.contains("another document") ? "; remove that `---`, or apply each document by itself" : ""
+    if error.kind == .duplicateKey { return "; remove one of the two" }
+    return error.kind == .secondDocument ? "; remove that `---`, or apply each document by itself" : ""
   }
 
   private mutating func topology(_ root: YAMLNode) throws -> Topology {

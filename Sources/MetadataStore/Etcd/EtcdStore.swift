@@ -50,7 +50,7 @@ public final class EtcdStore: MetadataStore {
       store.upkeep.end()
       await client.close()
       let members = configuration.endpoints.map(\.description).joined(separator: ", ")
-      throw MetadataError.storage("Cannot use the etcd cluster (\(members)): \(error)")
+      throw MetadataError.storage("\(MetadataError.unusableCluster) (\(members)): \(error)")
     }
     return store
   }

@@ -1,4 +1,5 @@
 import Admin
+import Bookie
 import Broker
 import Catalog
 import EventLoops
@@ -73,7 +74,8 @@ final class LoadWatch: Sendable {
 
   /// A full disk has no forecast, because it no longer fills.
   private static func lacksSpace(_ bookie: BookieInfo) -> Bool {
-    bookie.freeDiskBytes ?? .max < (bookie.totalDiskBytes ?? 0) / 10 || bookie.problem?.hasPrefix("no space") == true
+    bookie.freeDiskBytes ?? .max < (bookie.totalDiskBytes ?? 0) / 10
+      || bookie.problem?.hasPrefix(noSpaceProblem) == true
   }
 
   private var protectedNamespaces: [String: Int64] {

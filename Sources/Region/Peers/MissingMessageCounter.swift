@@ -84,8 +84,8 @@ final class MissingMessageCounter: Sendable {
         continue
       }
       do {
-        let answer = try await source.topic.missingMessages(
-          of: question.origin, in: question.watermarks, receivedByMs: source.receivedByMs)
+        let answer = try await MissingMessages(
+          of: question.origin, in: source.topic, after: question.watermarks, receivedByMs: source.receivedByMs)
         state.withLockedValue { $0.answers[question] = answer }
       } catch {
         state.withLockedValue { $0.failedAt[question] = .now() }

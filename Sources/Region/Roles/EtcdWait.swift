@@ -18,7 +18,7 @@ package enum EtcdWait {
     while true {
       do {
         return try await start()
-      } catch MetadataError.storage(let reason) where waits && reason.hasPrefix("Cannot use the etcd cluster") {
+      } catch MetadataError.storage(let reason) where waits && reason.hasPrefix(MetadataError.unusableCluster) {
         guard !isStopping() else { throw MetadataError.storage(reason) }
         logger.warning("waiting for etcd", metadata: ["error": "\(reason)"])
         try await pause(for: interval)

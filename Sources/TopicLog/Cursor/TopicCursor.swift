@@ -99,12 +99,6 @@ public final class TopicCursor: @unchecked Sendable {
     return state.acknowledged.rangeCount
   }
 
-  /// How many entries are acknowledged beyond the mark-delete position.
-  public var individuallyAcknowledgedEntries: Int64 {
-    log.eventLoop.assertInEventLoop()
-    return state.acknowledged.count
-  }
-
   /// Entries that are acknowledged and would nevertheless be delivered again after a restart, as they were more ranges than
   /// are saved (``TopicLogConfiguration/maxUnackedRangesToPersist``).
   public private(set) var unsavedEntries: Int64 = 0

@@ -106,7 +106,7 @@ extension LogEntry {
     (try? EntryLayout(entry).facts(of: entry))?.markerType != nil
   }
 
-  fileprivate var withoutMessage: LogEntry {
+  package var withoutMessage: LogEntry {
     // Without readable broker metadata, nothing of the entry is kept.
     let kept: Int = (try? EntryHeader.producerBytesOffset(in: payload)) ?? 0
     var marker: ByteBuffer = ByteBuffer(capacity: kept + 4 + Self.emptyMarker.count)

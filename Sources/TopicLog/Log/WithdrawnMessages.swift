@@ -42,7 +42,7 @@ package struct WithdrawnMessages: Equatable, Sendable {
   }
 
   /// A message with its own region list may have needed no other region, and a transaction has its own verdict.
-  func contains(_ entry: UnsafeRawBufferPointer, at position: Position) -> Bool {
+  package func contains(_ entry: UnsafeRawBufferPointer, at position: Position) -> Bool {
     guard covers(position), let summary = EntrySummary(entry), !summary.hasOrigin, !summary.isTransactional,
       let facts = try? EntryLayout(entry).facts(of: entry)
     else { return false }

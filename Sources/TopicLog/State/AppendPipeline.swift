@@ -31,7 +31,7 @@ struct AppendPipeline: Sendable {
     case openLedger
     /// Go over to the prepared ledger and report `ledgerOpened`.
     case rollOver
-    /// Close the failed ledger, find out what it holds, report `failedLedgerClosed` or `closingFailed`.
+    /// Close the failed ledger, find out what it holds, and report `failedLedgerClosed`.
     case closeFailedLedger
     /// Refuse the append at hand.
     case refuse(TopicLogError)
@@ -133,12 +133,6 @@ struct AppendPipeline: Sendable {
     }
     phase = waiting > 0 ? .opening : .idle
     return waiting > 0 ? .openLedger : .nothing
-  }
-
-  /// The failed ledger could not be closed: what is in it will be known when the topic is opened again.
-  mutating func closingFailed(_ error: TopicLogError) -> Action {
-    guard phase == .replacing else { return unasked() }
-    return stop(error)
   }
 
   /// Takes no more appends; those in the queue go on.

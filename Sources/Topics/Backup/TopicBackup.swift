@@ -100,16 +100,6 @@ package struct TopicBackup: Sendable {
     return (through, (first.id, first.place.storedAtMs))
   }
 
-  /// False if the entry is undecided, or is known not to have taken effect here. A topic soon forgets an aborted
-  /// transaction that has only intents in it.
-  package func mayHaveCommitted(_ stamp: TransactionStamp, at position: Position) -> Bool {
-    guard let desk: TransactionDesk = topic.transactionDesk else { return !stamp.isVoid }
-    if stamp.isVoid || desk.buffer.aborted.contains(stamp.id) { return false }
-    // A repeated marker opens a part again, which says nothing about the entries before it.
-    if let first: Position = desk.buffer.open[stamp.id]?.first.position, first <= position { return false }
-    return !stamp.isRecord || desk.buffer.recent[stamp.id] ?? .committed == .committed
-  }
-
   // MARK: Deletion
 
   /// Sends the clients away and accepts no more entries. The log stays open until the topic is deleted or closed.

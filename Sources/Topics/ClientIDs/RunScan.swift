@@ -59,17 +59,8 @@ struct RunScan: Sendable {
   }
 
   private func read(from: Position, count: Int) async throws -> LogEntries {
-    while true {
-      try topic.requireOpen()
-      topic.usage.noteUse()
-      let viewEnd: Position? = topic.history.viewThrough
-      let entries: LogEntries = try await withCheckedThrowingContinuation { continuation in
-        topic.history.read(from: from, maxEntries: count, maxBytes: 1 << 20, readAhead: false) {
-          continuation.resume(with: $0.mapError { $0 as any Error })
-        }
-      }
-      // Entries that were trimmed during the read may have been skipped, although the view has them.
-      if viewEnd == topic.history.viewThrough { return entries }
-    }
+    try topic.requireOpen()
+    topic.usage.noteUse()
+    return try await HistoryReader(of: topic).page(from: from, maxEntries: count).entries
   }
 }

@@ -13,7 +13,7 @@ import TopicLog
 ///
 /// If two active regions write a key concurrently, a view keeps the newer write before its own last value, so that a
 /// region that is added later gets the key.
-struct TopicCompactor: Sendable {
+package struct TopicCompactor: Sendable {
   struct State {
     fileprivate(set) var compaction: TopicCompaction?
   }
@@ -38,6 +38,8 @@ struct TopicCompactor: Sendable {
   }
 
   var hasCursor: Bool { topic.log.cursors[CompactionCursor.name] != nil }
+  /// The admin API lists its cursor as a subscription.
+  package var subscriptionNames: [String] { hasCursor ? [CompactionCursor.name] : [] }
 
   /// Whether deleting the topic would lose messages that compaction keeps.
   var keepsMessages: Bool {
@@ -70,7 +72,7 @@ struct TopicCompactor: Sendable {
   }
 
   /// Starts a compaction. Throws ``BrokerError``.
-  func compact() async throws {
+  package func compact() async throws {
     try await withCompaction { try await $0.request() }
   }
 
@@ -80,7 +82,7 @@ struct TopicCompactor: Sendable {
   }
 
   /// Whether a new copy must keep its log too. A threshold that was never reached is left to that region's own policies.
-  var isRequiredOfCopies: Bool {
+  package var isRequiredOfCopies: Bool {
     guard let current, hasCursor else { return false }
     return current.view.horizon > .earliest || topic.sharedPolicies.value.compactionThreshold <= 0
       || topic.refillOrder != nil
@@ -112,7 +114,7 @@ struct TopicCompactor: Sendable {
     }
   }
 
-  func status() async -> CompactionStatus {
+  package func status() async -> CompactionStatus {
     switch await topic.perform({ $0.compactor.current?.status ?? .notRun }) {
     case .notRun: CompactionStatus(.notRun)
     case .running: CompactionStatus(.running)
@@ -122,7 +124,7 @@ struct TopicCompactor: Sendable {
   }
 
   /// The last message that a `readCompacted` consumer receives; entry -1 if there is none.
-  func lastMessageID(through limit: Position?) async throws -> MessageIDData {
+  package func lastMessageID(through limit: Position?) async throws -> MessageIDData {
     let compaction: TopicCompaction = await topic.perform { $0.compactor.use() }
     var id: MessageIDData = MessageIDData(ledgerID: -1, entryID: -1, partition: Int32(topic.name.partition ?? -1))
     guard let last: CompactedView.LastMessage = try await LastMessageSearch.run(in: compaction, through: limit) else {

@@ -3,6 +3,7 @@ import Schemas
 import Access
 import Catalog
 import Bytes
+import Compaction
 import EventLoops
 import MetadataStore
 import PulsarWire
@@ -71,20 +72,21 @@ public final class Topic: @unchecked Sendable {
   var writer: TopicWriter { TopicWriter(self) }
   var snapshots: TopicSnapshots { TopicSnapshots(self) }
   var entryCheck: EntryCheck { EntryCheck(self) }
-  var producers: ProducerRegistry { ProducerRegistry(self) }
-  var inbound: InboundStreams { InboundStreams(self) }
+  package var producers: ProducerRegistry { ProducerRegistry(self) }
+  package var inbound: InboundStreams { InboundStreams(self) }
   package var marks: TopicMarks { TopicMarks(self) }
   package var order: TopicOrder { TopicOrder(self) }
   package var epochStarts: EpochStartStore {
     EpochStartStore(progressCursor, local: OriginKey(region: localCluster, incarnation: incarnation), on: eventLoop)
   }
   package var subscriptions: SubscriptionRegistry { SubscriptionRegistry(self) }
-  var subscriptionSync: SubscriptionSync { SubscriptionSync(self) }
-  var compactor: TopicCompactor { TopicCompactor(self) }
-  var backlog: BacklogMonitor { BacklogMonitor(self) }
+  package var subscriptionSync: SubscriptionSync { SubscriptionSync(self) }
+  package var compactor: TopicCompactor { TopicCompactor(self) }
+  package var history: TopicHistory { TopicHistory(log, compactorState.compaction) }
+  package var backlog: BacklogMonitor { BacklogMonitor(self) }
   package var maintenance: TopicMaintenance { TopicMaintenance(self) }
   package var backup: TopicBackup { TopicBackup(self) }
-  var usage: TopicUsage { TopicUsage(self) }
+  package var usage: TopicUsage { TopicUsage(self) }
   package var transactions: TopicTransactions { TopicTransactions(self) }
 
   var writerState: TopicWriter.State

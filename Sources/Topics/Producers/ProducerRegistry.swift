@@ -9,7 +9,7 @@ import Telemetry
 import TopicLog
 
 /// The part of a topic that attaches and removes its producers. Synchronous members are used on the topic's loop.
-struct ProducerRegistry: Sendable {
+package struct ProducerRegistry: Sendable {
   struct State {
     fileprivate var attached: [ProducerAdmission.ID: TopicProducer] = [:]
     /// Created when the topic gets a limit, or a producer first has to wait.
@@ -205,7 +205,7 @@ struct ProducerRegistry: Sendable {
     forget(producer)
   }
 
-  func disconnectClients(reason: String) {
+  package func disconnectClients(reason: String) {
     // Those that wait for exclusive access go first, so that none is promoted, and with an error that they retry.
     for producer in values where producer.isWaiting {
       producer.announce(.refused(requestID: producer.spec.requestID, .serviceNotReady, reason))
@@ -215,7 +215,7 @@ struct ProducerRegistry: Sendable {
   }
 
   /// Clients keep their pending messages, and reconnect until they are admitted.
-  func disconnectClients() {
+  package func disconnectClients() {
     for producer in values where producer.kind == .client { disconnect(producer) }
   }
 

@@ -7,7 +7,7 @@ import TopicLog
 
 /// The part of a topic that keeps its subscriptions in step with other regions: by reports with Meridian, and by markers
 /// with Apache Pulsar. Synchronous members are used on the topic's loop.
-struct SubscriptionSync: Sendable {
+package struct SubscriptionSync: Sendable {
   struct State {
     // Both are created on first use.
     fileprivate var host: ReplicatedSubscriptions?
@@ -92,7 +92,7 @@ struct SubscriptionSync: Sendable {
   }
 
   /// Sets a subscription's own flag, which overrides the namespace policy. Durable when it returns. Throws ``BrokerError``.
-  func setReplicated(_ isOn: Bool, subscription name: String) async throws {
+  package func setReplicated(_ isOn: Bool, subscription name: String) async throws {
     let subscription = try await topic.subscriptions.existing(name)
     guard subscription.isDurable else {
       throw BrokerError(.notAllowed, "Subscription \(name) is not durable, so it cannot be replicated")
@@ -145,7 +145,7 @@ struct SubscriptionSync: Sendable {
   // MARK: Other regions
 
   /// A replicator has opened a stream. On the loop.
-  func streamOpened(to region: String) {
+  package func streamOpened(to region: String) {
     guard state.host != nil || topic.progressCursor.replication != nil else { return }
     requireHost().streamOpened(to: region)
   }
@@ -158,7 +158,7 @@ struct SubscriptionSync: Sendable {
   }
 
   /// Applies the reports of another region, and returns a reply for each.
-  func receive(_ reports: [SubscriptionReport], from region: String) async throws -> [SubscriptionReply] {
+  package func receive(_ reports: [SubscriptionReport], from region: String) async throws -> [SubscriptionReply] {
     let futures = try await topic.onLoop { topic in
       try topic.policies.plan.requireAccepted(region, topic.name)
       let inbox = requireHost().inbox
@@ -262,7 +262,7 @@ struct SubscriptionSync: Sendable {
   }
 
   /// Takes the load ID of a region's relayed reports, and returns this topic's. On the loop.
-  func exchange(loadID: Int64, with region: String) -> Int64 {
+  package func exchange(loadID: Int64, with region: String) -> Int64 {
     let host: ReplicatedSubscriptions = requireHost()
     host.heard(loadID: loadID, from: region)
     return host.loadID
@@ -279,13 +279,13 @@ struct SubscriptionSync: Sendable {
   // MARK: Apache Pulsar
 
   /// Called once per second by each replicator towards a Pulsar cluster.
-  func tickMarkers() {
+  package func tickMarkers() {
     guard state.markers != nil || topic.subscriptions.values.contains(where: \.isReplicated) else { return }
     markerExchange().tick(topic)
   }
 
   /// Called by the replicator towards a Pulsar cluster when entries were stored, here or there.
-  func advanceMarkers(stored: Position, in region: String) {
+  package func advanceMarkers(stored: Position, in region: String) {
     topic.syncState.markers?.advanced(to: stored, in: region, topic)
   }
 

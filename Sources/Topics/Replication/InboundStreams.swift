@@ -6,7 +6,7 @@ import Statistics
 import Telemetry
 
 /// The part of a topic that decides which stream may deliver an origin's entries. On the topic's loop.
-struct InboundStreams: Sendable {
+package struct InboundStreams: Sendable {
   struct State {
     fileprivate var regions: [String: InboundReplication] = [:]
     fileprivate var streams: [OriginKey: TopicProducer] = [:]
@@ -125,7 +125,7 @@ struct InboundStreams: Sendable {
   }
 
   /// The region of this stream has nothing more for the topic.
-  func noteComplete(_ producer: TopicProducer) {
+  package func noteComplete(_ producer: TopicProducer) {
     guard topic.producers.contains(producer), let region = producer.spec.sendingRegion else { return }
     state.complete[region] = producer.port
   }

@@ -39,13 +39,6 @@ package struct TopicInventory: Sendable {
   package var inheritedTransactions: [AbandonedTransaction] = []
 }
 
-/// How many of the messages that a topic stores from one origin are missing in other regions.
-package struct MissingMessages: Sendable {
-  package var counts: [String: UInt64]
-  /// False if the search ended at its limit, so that the counts are lower bounds.
-  package var isExact: Bool = false
-}
-
 extension IdleTopic {
   /// Watermarks are not included, because they are known only once the topic is loaded.
   package func inventory(_ name: TopicName, plan: ReplicationPlan?, hasRetention: Bool) -> TopicInventory {
@@ -59,10 +52,6 @@ extension IdleTopic {
 }
 
 extension Topic {
-  /// The most that ``missingMessages(of:in:receivedByMs:)`` reads.
-  private static let searchLimit: (entries: Int, bytes: Int) = (200_000, 256 << 20)
-  private static let searchStep: Int = 512
-
   /// Call it on the topic's loop. It does not count as a use of the topic.
   package var inventory: TopicInventory {
     eventLoop.assertInEventLoop()
@@ -94,105 +83,5 @@ extension Topic {
       if copies.count < durable { inventory.uncopied.append((region, durable - copies.count)) }
     }
     return inventory
-  }
-
-  /// Counts the stored messages of `origin` that come after each region's watermark, reading the log backwards.
-  ///
-  /// A message whose `replicate_to` excludes a region is not missing there, unless that region is the origin itself.
-  /// - Parameter receivedByMs: a local time after which nothing arrived from `origin`. The search of a long log starts there.
-  package func missingMessages(of origin: OriginKey, in watermarks: [String: OriginPosition], receivedByMs: Int64?)
-    async throws -> MissingMessages
-  {
-    var result = MissingMessages(counts: watermarks.mapValues { _ in 0 })
-    let lowest = watermarks.values.min() ?? OriginPosition.none
-    let (head, total) = await eventLoop.perform { [self] in (log.position(after: log.lastConfirmed), log.totalEntries) }
-    var end = head
-    if let receivedByMs, total > Self.searchStep {
-      end = try await log.findPosition { EntryTime.storedMs($0.payload) <= receivedByMs } ?? head
-    }
-    var (entries, bytes) = (0, 0)
-    while !result.isExact, entries < Self.searchLimit.entries, bytes < Self.searchLimit.bytes {
-      guard let start = await stepBack(from: end) else {
-        return try await inTask { [result] in try await $0.addMissingInView(to: result, of: origin, watermarks) }
-      }
-      var next = start
-      while next < end {
-        try Task.checkCancellation()
-        let judged: JudgedEntries = try await read(from: next)
-        let batch = judged.entries.filter { $0.position < end }
-        guard let last = batch.last else { break }
-        next = Position(ledgerID: last.position.ledgerID, entryID: last.position.entryID + 1)
-        for entry in batch {
-          (entries, bytes) = (entries + 1, bytes + entry.payload.readableBytes)
-          if let position = try result.count(entry, in: judged, of: origin, watermarks), position <= lowest {
-            result.isExact = true
-          }
-        }
-      }
-      end = start
-    }
-    return result
-  }
-
-  /// The view can be read only forwards, so the limit applies once something is known to be missing.
-  private func addMissingInView(
-    to inLog: MissingMessages, of origin: OriginKey, _ watermarks: [String: OriginPosition]
-  ) async throws -> MissingMessages {
-    var (result, next, entries): (MissingMessages, Position, Int) = (inLog, .earliest, 0)
-    while !result.isExact, entries < Self.searchLimit.entries || result.counts.values.contains(0) {
-      try Task.checkCancellation()
-      let batch: LogEntries = try await history.readView(from: next, maxEntries: Self.searchStep)
-      for entry in batch { _ = try result.count(entry, in: nil, of: origin, watermarks) }
-      (next, entries, result.isExact) = (batch.last?.position.successor ?? next, entries + batch.count, batch.isEmpty)
-    }
-    return result
-  }
-
-  /// The position up to `searchStep` entries before `end`; nil at the start of the log.
-  private func stepBack(from end: Position) async -> Position? {
-    await eventLoop.perform { [self] in
-      var start: Position?
-      for _ in 0..<Self.searchStep {
-        guard let previous = log.position(before: start ?? end) else { break }
-        start = previous
-      }
-      return start
-    }
-  }
-
-  private func read(from position: Position) async throws -> JudgedEntries {
-    try await withCheckedThrowingContinuation { continuation in
-      eventLoop.execute { [self] in
-        log.read(from: position, maxEntries: Self.searchStep, maxBytes: 4 << 20) { result in
-          continuation.resume(with: result.map { JudgedEntries($0, in: self) }.mapError { $0 as any Error })
-        }
-      }
-    }
-  }
-}
-
-extension MissingMessages {
-  /// Returns the entry's position in `origin`; nil if the entry comes from elsewhere.
-  /// - Parameter batch: nil for an entry of a compacted view, which has only committed messages.
-  fileprivate mutating func count(
-    _ entry: LogEntry, in batch: JudgedEntries?, of origin: OriginKey, _ watermarks: [String: OriginPosition]
-  )
-    throws -> OriginPosition?
-  {
-    let header = try EntryHeader.parse(entry.payload)
-    guard let stamp = header.brokerEntryMetadata?.origin, stamp.incarnation == origin.incarnation,
-      stamp.region == origin.region
-    else { return nil }
-    let position = OriginPosition(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
-    let metadata = try MessageMetadataView(header.metadata)
-    if header.brokerEntryMetadata?.transaction != nil, metadata.markerType != nil { return position }
-    if case .hidden? = batch?.disposition(of: header.brokerEntryMetadata) { return position }
-    let recipients = metadata.replicateTo ?? []
-    let messages = metadata.facts.messageCount(inBytes: entry.payload.readableBytes - header.producerBytesOffset)
-    for (region, watermark) in watermarks where position > watermark {
-      guard recipients.isEmpty || region == origin.region || recipients.contains(region) else { continue }
-      counts[region, default: 0] += UInt64(clamping: messages)
-    }
-    return position
   }
 }

@@ -75,7 +75,7 @@ extension Topic {
 
   /// The entries that the topic could send, if it has no clients that would keep it loaded anyway. On the topic's loop.
   package var unattendedBacklog: Int64 {
-    guard idleSinceMs != nil else { return 0 }
+    guard usage.idleSinceMs != nil else { return 0 }
     return replicators.all.reduce(0) { $0 + (($1 as? any ParkableReplicator)?.sendableEntries ?? 0) }
   }
 }

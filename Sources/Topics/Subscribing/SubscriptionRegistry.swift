@@ -42,7 +42,7 @@ package struct SubscriptionRegistry: Sendable {
 
   /// Those that promise to keep their place. A reader's is its own business: whatever acts on subscriptions by itself, or
   /// counts what they hold back, looks at these.
-  var durable: [Subscription] { values.filter(\.isDurable) }
+  package var durable: [Subscription] { values.filter(\.isDurable) }
 
   // MARK: Opening
 
@@ -168,7 +168,7 @@ package struct SubscriptionRegistry: Sendable {
   }
 
   /// The durable subscription `name`, which is made if there is none. Throws ``BrokerError``.
-  func open(
+  package func open(
     _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool = false,
     isExempt: Bool = false, replication: CursorReplication? = nil
   ) async throws -> Subscription {
@@ -298,7 +298,7 @@ package struct SubscriptionRegistry: Sendable {
   // MARK: Finding and removing
 
   /// The subscription `name`; throws ``BrokerError`` (`subscriptionNotFound`).
-  func existing(_ name: String) async throws -> Subscription {
+  package func existing(_ name: String) async throws -> Subscription {
     try await topic.onLoop { topic in
       try TopicRestore(topic).requireFinished()
       guard let subscription = self[name], !subscription.isClosed else {
@@ -311,7 +311,7 @@ package struct SubscriptionRegistry: Sendable {
   }
 
   /// Deletes a subscription at the request of an operator. Throws ``BrokerError``.
-  func delete(_ name: String, force: Bool) async throws {
+  package func delete(_ name: String, force: Bool) async throws {
     try await topic.onLoop { try TopicRestore($0).requireFinished() }
     if name == CompactionCursor.name { return try await topic.compactor.discard() }
     if let cluster = Topic.cluster(ofCursor: name) {

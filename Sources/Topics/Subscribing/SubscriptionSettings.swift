@@ -27,7 +27,9 @@ package struct SubscriptionSettings: Codable, Hashable, Sendable {
       isExempt: isReplicated == false)
     guard completes, subscription.isDurable else { return }
     let present: SubscriptionSettings = await topic.perform { _ in SubscriptionSettings(subscription) }
-    if present.isReplicated == nil, let isReplicated { try await topic.setReplicated(isReplicated, subscription: name) }
+    if present.isReplicated == nil, let isReplicated {
+      try await topic.subscriptionSync.setReplicated(isReplicated, subscription: name)
+    }
     if present.properties.isEmpty, !properties.isEmpty { try await subscription.setProperties(properties) }
   }
 }

@@ -9,7 +9,7 @@ import TopicLog
 /// The part of a topic that measures its backlog and enforces the quotas. Synchronous members are used on the topic's loop.
 ///
 /// Replicators' cursors count, but are never moved (ARCHITECTURE.md, R8); readers hold nothing back.
-struct BacklogMonitor: Sendable {
+package struct BacklogMonitor: Sendable {
   struct State {
     /// The policy of each exceeded quota, by quota type.
     fileprivate var exceeded: [String: BacklogQuota.Policy] = [:]
@@ -36,7 +36,7 @@ struct BacklogMonitor: Sendable {
     return blockingPolicy
   }
 
-  func checkQuotas(nowMs: Int64) {
+  package func checkQuotas(nowMs: Int64) {
     let type = BacklogQuota.destinationStorage
     if let quota = topic.policies.backlogQuotas[type], quota.limitSize >= 0 {
       let isOver = size >= quota.limitSize
@@ -127,12 +127,12 @@ struct BacklogMonitor: Sendable {
   }
 
   /// The entry to read for the age of the backlog, and the time of the last reading; nil if none is needed. On the loop.
-  var unreadStart: (position: Position, lastReadMs: Int64)? {
+  package var unreadStart: (position: Position, lastReadMs: Int64)? {
     guard topic.state == .open, let start = backlogStart?.position, start != state.age?.position else { return nil }
     return (start, state.age?.readAtMs ?? 0)
   }
 
-  func readAge(at position: Position) async throws {
+  package func readAge(at position: Position) async throws {
     guard let entry = try await topic.read(from: position, maxEntries: 1, maxBytes: 1).first else { return }
     let age = BacklogAge(
       position: entry.position, storedMs: EntryTime.storedMs(entry.payload), readAtMs: WallClock.nowMs())

@@ -76,7 +76,7 @@ package struct TopicMaintenance: Sendable {
   func stop() { state.schedule.cancelTimer() }
 
   /// Something is about to change: a topic that sleeps looks again after a tick.
-  func wake() {
+  package func wake() {
     guard isAsleep else { return }
     // Rates count from here, not from when it fell asleep.
     sampleRates(nowMs: WallClock.nowMs())
@@ -317,7 +317,7 @@ package struct TopicMaintenance: Sendable {
 
   /// Does the maintenance of a topic that was loaded for nothing else, and returns whether it is to be deleted as inactive.
   /// The caller lifts the log's `trimFloor` afterwards.
-  func visit(idleSinceMs: Int64, including slow: Set<IdleTopic.SlowWork>) async -> Bool {
+  package func visit(idleSinceMs: Int64, including slow: Set<IdleTopic.SlowWork>) async -> Bool {
     await topic.perform { topic in
       begin(.visit)
       // As in a loaded topic, acknowledged data stays for one interval: somebody may still come for it.

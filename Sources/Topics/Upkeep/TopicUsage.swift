@@ -6,7 +6,15 @@ import TopicLog
 
 /// The part of a topic that knows when it was last used, and decides whether it may be unloaded or deleted.
 /// Synchronous members are used on the topic's loop.
-struct TopicUsage: Sendable {
+package struct TopicUsage: Sendable {
+  /// The outcome of ``prepareUnloading(nowMs:)``.
+  package enum Readiness: Hashable, Sendable {
+    case ready
+    /// Another region still has a stream open.
+    case waiting(sinceMs: Int64)
+    case busy
+  }
+
   struct State {
     fileprivate var lastUseMs: Int64
     fileprivate var dormancy: Dormancy = Dormancy()
@@ -23,7 +31,7 @@ struct TopicUsage: Sendable {
   init(_ topic: Topic) { self.topic = topic }
 
   var lastUseMs: Int64 { state.lastUseMs }
-  var dormancy: Dormancy { state.dormancy }
+  package var dormancy: Dormancy { state.dormancy }
 
   func start() {
     // Subscriptions alone must not wake the replicators: each region would load the topic again in the other.
@@ -45,7 +53,7 @@ struct TopicUsage: Sendable {
   // other regions have closed theirs, because a stream that the receiver closes is reopened at once.
 
   /// When the topic was last used; nil while it has clients. On the topic's loop.
-  var idleSinceMs: Int64? {
+  package var idleSinceMs: Int64? {
     guard topic.state == .open, !hasClients else { return nil }
     // The closing of another region's stream must not restart the wait.
     return max(min(state.lastUseMs, state.dormancy.sinceMs ?? .max), topic.writer.lastPublishMs)
@@ -57,7 +65,7 @@ struct TopicUsage: Sendable {
   }
 
   /// Closes the streams to the regions that have every entry, and says whether the topic can be closed. On the topic's loop.
-  func prepareUnloading(nowMs: Int64) -> Topic.Readiness {
+  package func prepareUnloading(nowMs: Int64) -> Readiness {
     guard topic.state == .open, !hasClients, !isWorking else { return .busy }
     // An unloaded topic would not repeat the acknowledgements that another region loses in a crash.
     topic.subscriptionSync.requestFinalSaves()
@@ -115,13 +123,13 @@ struct TopicUsage: Sendable {
   }
 
   /// The broker has tried to delete the topic as inactive. If it is still there, the next attempt follows after a pause.
-  func inactiveDeletionEnded() {
+  package func inactiveDeletionEnded() {
     topic.maintenance.end(.inactiveDeletion)
     topic.maintenance.ran(.inactiveDeletion, atMs: WallClock.nowMs())
   }
 
   /// Whether the topic is to be deleted, as nobody has used it for long and nothing keeps it.
-  func isForsaken(nowMs: Int64) -> Bool {
+  package func isForsaken(nowMs: Int64) -> Bool {
     !topic.producers.hasClients && isLeftBySubscriptions(nowMs: nowMs) && !topic.lifecycle.isTerminated
       && topic.policies.givesUp(idleSinceMs: state.lastUseMs, nowMs: nowMs) && useElsewhere == nil
       && !mayMissMessages && !topic.compactor.keepsMessages && !topic.transactions.hasUndecided
@@ -129,7 +137,7 @@ struct TopicUsage: Sendable {
   }
 
   /// Throws if the topic has producers or subscriptions in this region.
-  func requireNoClients() throws(BrokerError) {
+  package func requireNoClients() throws(BrokerError) {
     guard !topic.producers.hasClients, topic.subscriptions.isEmpty, topic.subscriptions.openingCount == 0 else {
       throw BrokerError.inUse("Topic has active producers/subscriptions")
     }
@@ -142,7 +150,7 @@ struct TopicUsage: Sendable {
   }
 
   /// Throws unless an operator may delete the topic without `force`. Subscriptions that have consumed everything are deleted with it.
-  func requireDeletable() throws(BrokerError) {
+  package func requireDeletable() throws(BrokerError) {
     // A reader's subscription has no consumer only while the reader reconnects after a seek.
     let consumers: Int = topic.subscriptions.values.reduce(0) { $0 + max($1.consumers.count, $1.isDurable ? 0 : 1) }
     let clients: Int =
@@ -227,7 +235,7 @@ struct TopicUsage: Sendable {
   }
 
   /// Throws if somebody has come back to a topic that is to be deleted for want of use, or another region needs it.
-  func requireForsaken() throws(BrokerError) {
+  package func requireForsaken() throws(BrokerError) {
     try requireNoTransactions()
     if topic.compactor.keepsMessages {
       throw BrokerError(.preconditionFailed, "Topic \(topic.name) has compacted messages")
@@ -246,17 +254,17 @@ struct TopicUsage: Sendable {
   // is not a use. Regions therefore cannot keep each other's unused copies alive.
 
   /// The regions that must agree before the topic is deleted as inactive.
-  var regionsToAsk: [String] { topic.policies.plan.remoteClusters.union(topic.replicators.clusters).sorted() }
+  package var regionsToAsk: [String] { topic.policies.plan.remoteClusters.union(topic.replicators.clusters).sorted() }
 
   /// The regions that have sent entries, or have a stream open.
-  var sendingRegions: [String] {
+  package var sendingRegions: [String] {
     let streaming = topic.producers.values.compactMap(\.spec.sendingRegion)
     return Set(topic.writer.origins.persisted.keys.map(\.region)).union(streaming).subtracting([topic.localCluster])
       .sorted()
   }
 
   /// Answers a region. With `isRelease`, records durably that the region has deleted its copy, unless this one is needed.
-  func use(askedBy region: String, isRelease: Bool) async throws -> TopicUse {
+  package func use(askedBy region: String, isRelease: Bool) async throws -> TopicUse {
     let use = try await topic.onLoop { topic in
       // A closed topic has dropped its subscriptions from memory.
       try topic.requireOpen()
@@ -277,10 +285,10 @@ struct TopicUsage: Sendable {
   }
 
   /// Whether this region would refuse to let another one delete its copy. On the topic's loop.
-  var needsCopies: Bool { need(nowMs: WallClock.nowMs()) != nil }
+  package var needsCopies: Bool { need(nowMs: WallClock.nowMs()) != nil }
 
   /// Records durably that a region may delete its copy as inactive.
-  func allowDeletion(in region: String) async throws {
+  package func allowDeletion(in region: String) async throws {
     let cursor: TopicCursor? = try await topic.onLoop { topic in
       try topic.requireOpen()
       topic.replicators.running[region]?.allowDeletion()

@@ -14,7 +14,7 @@ import Testing
       try await region.broker.creator.createTopic(name)
       try await region.broker.subscriptions.createSubscription("s", on: name)
       let topic = try await region.broker.topics.existingTopic(name)
-      let subscription = try await topic.existingSubscription("s")
+      let subscription = try await topic.subscriptions.existing("s")
       let budget = MemoryBudget(limit: 1 << 20)
       let hasWaited = try await topic.onLoop { _ in
         // The end of this closure releases the account, as a closed subscription does.

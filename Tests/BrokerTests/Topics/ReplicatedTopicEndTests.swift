@@ -54,7 +54,7 @@ private final class RestingReplicators: TopicReplicatorFactory {
       replicators.mayRest.withLockedValue { $0 = true }
       #expect(await refusal { try await broker.deleter.deleteTopic(name, force: false) } == .replicated)
       try await topic.onLoop { topic in
-        #expect(!topic.isForsaken(nowMs: .max / 2))
+        #expect(!topic.usage.isForsaken(nowMs: .max / 2))
         topic.log.cursors["pulsar.repl.us"]?.acknowledgeCumulative(topic.log.lastConfirmed)
       }
       await eventually { try await !broker.catalog.exists(name) }
@@ -79,8 +79,8 @@ private final class RestingReplicators: TopicReplicatorFactory {
           topic.runningReplicators["us"]?.rest()
           #expect(topic.usage.useElsewhere == nil)
           // An operator's deletion without force follows the same rule.
-          #expect(((try? topic.requireDeletable()) != nil) == topic.isForsaken(nowMs: .max / 2))
-          return topic.isForsaken(nowMs: .max / 2)
+          #expect(((try? topic.usage.requireDeletable()) != nil) == topic.usage.isForsaken(nowMs: .max / 2))
+          return topic.usage.isForsaken(nowMs: .max / 2)
         }
       }
       #expect(try await !isForsaken(), "us was not heard of")

@@ -133,8 +133,8 @@ private struct Scene {
       try await client.close()
       #expect(try await scene.mark(1, .committed, immediate: false) == .held)
       #expect(try await hasWork())
-      await eventually { try await scene.loaded().onLoop { $0.idleSinceMs != nil } }
-      #expect(try await scene.loaded().onLoop { $0.prepareUnloading(nowMs: 0) } == .busy)
+      await eventually { try await scene.loaded().onLoop { $0.usage.idleSinceMs != nil } }
+      #expect(try await scene.loaded().onLoop { $0.usage.prepareUnloading(nowMs: 0) } == .busy)
       let record = try #require(try await scene.region.metadata.get("/topics/\(scene.name.storagePath)"))
       #expect(String(decoding: record.value, as: UTF8.self).contains("transactions"))
 

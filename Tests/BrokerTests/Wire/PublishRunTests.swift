@@ -45,7 +45,7 @@ import Testing
       weak var subscription: AnyObject?
       weak var log: AnyObject?
       loaded = region.broker.topics.loadedTopic(name)
-      subscription = try await loaded?.existingSubscription("s")
+      subscription = try await loaded?.subscriptions.existing("s")
       log = loaded?.log
       #expect(subscription != nil && log != nil)
       try await client.close()

@@ -131,7 +131,7 @@ import TopicLog
       try await eu.producer.send(1)
       let topic = try await eu.topic
       let stored = try await eu.entries().prefix(4).map(\.position)
-      if isCompacted { try await topic.compact() }
+      if isCompacted { try await topic.compactor.compact() }
       await eventually {
         try await topic.snapshots.save()
         try await topic.log.truncate()

@@ -121,7 +121,7 @@ import TopicLog
   @Test(arguments: [GeoMesh.triangle, GeoMesh.hub]) func ordinaryUseMarksNoRegion(links: [String]) async throws {
     try await with(links) { mesh, producer in
       try await producer.send(1) { $0.replicateTo = ["eu", "ap"] }
-      _ = try await mesh["us"].broker.topics.existingTopic(name).openSubscription(
+      _ = try await mesh["us"].broker.topics.existingTopic(name).subscriptions.open(
         "s", initial: .earliest, properties: [:])
       await #expect(throws: BrokerError.self) { try await mesh["us"].broker.deleter.deleteTopic(name, force: false) }
       for (index, target) in ["eu", "ap", "us"].enumerated() {
@@ -198,7 +198,7 @@ import TopicLog
     try await with { mesh, _ in
       let broker = mesh["us"].broker
       let topic = try await broker.topics.existingTopic(name)
-      let subscription = try await topic.openSubscription("s", initial: .earliest, properties: [:])
+      let subscription = try await topic.subscriptions.open("s", initial: .earliest, properties: [:])
       await topic.perform {
         let ledger = $0.log.lastConfirmed.ledgerID + range << 33
         subscription.replica?.idFloor.raise(to: MessageIDLevel(epoch: 1, ledgerID: ledger))

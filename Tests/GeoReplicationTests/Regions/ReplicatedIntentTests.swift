@@ -273,7 +273,7 @@ private func withStandby(
       body.progress?.acknowledged.insert(origin, after: last, through: last.advanced(by: 1))
       (intent.intent.subscription, intent.intent.body) = (Name("other"), body.encoded)
       try await eu.end(intent, 1, .committed)
-      let copy = try await eu.topic.existingSubscription("other")
+      let copy = try await eu.topic.subscriptions.existing("other")
       try await us.producer.send(1)
       await eu.wait(entries: 3)
       let positions = try await eu.entries().map(\.position)

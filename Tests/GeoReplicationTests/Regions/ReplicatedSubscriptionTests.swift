@@ -107,7 +107,7 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
       #expect(try await us.backlog() == ["us-1", "us-2"])
 
       try await eu.region.stop()
-      try await us.topic.deleteSubscription("s", force: false)
+      try await us.topic.subscriptions.delete("s", force: false)
       try await us.region.stop()
       for copy in [eu, us] { try await copy.region.start() }
       await eventually { try await eu.topic.onLoop { $0.subscriptions.isEmpty } }
@@ -124,7 +124,7 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
       try await us.acknowledge(["us-0"])
       try await us.flush()
       _ = try await us.connect()
-      try await eu.topic.deleteSubscription("s", force: false)
+      try await eu.topic.subscriptions.delete("s", force: false)
       await eventually { try await eu.backlog() == ["us-1"] }
       #expect(try await us.backlog() == ["us-1"])
     }
@@ -157,7 +157,7 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
       }
       for report in reports {
         await eventually {
-          let replies = try await eu.topic.receive([report], from: "us")
+          let replies = try await eu.topic.subscriptionSync.receive([report], from: "us")
           guard case .refused(let reason)? = replies.first else { return false }
           return reason.contains("a residency rule of eu denies us")
         }
@@ -178,7 +178,7 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
         progress.acknowledged.insert(replica.index.local, after: first, through: first.advanced(by: 1))
         return SubscriptionReport("s", .progress(progress))
       }
-      _ = try await eu.topic.receive([report], from: "ap")
+      _ = try await eu.topic.subscriptionSync.receive([report], from: "ap")
       try await eu.region.stop()
       try await eu.region.start()
       try await us.producer.send(2)

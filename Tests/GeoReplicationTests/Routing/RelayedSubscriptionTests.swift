@@ -29,7 +29,7 @@ import TopicLog
       }
       try await eu.subscription.seek(to: .earliest)
       await eventually { try await us.backlog().count == 6 }
-      try await us.topic.deleteSubscription("s", force: false)
+      try await us.topic.subscriptions.delete("s", force: false)
       for copy in try mesh.regions.map(SubscriptionCopy.init) {
         await eventually {
           try await copy.topic.onLoop { $0.subscriptions.isEmpty && $0.subscriptionSync.isQuiet(except: []) }

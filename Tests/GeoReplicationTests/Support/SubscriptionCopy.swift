@@ -32,7 +32,7 @@ struct SubscriptionCopy: Sendable {
   }
 
   var topic: Topic { get async throws { try await region.broker.topics.existingTopic(name) } }
-  var subscription: Subscription { get async throws { try await topic.existingSubscription("s") } }
+  var subscription: Subscription { get async throws { try await topic.subscriptions.existing("s") } }
 
   func subscribe(at initial: InitialPosition = .earliest, isReplicated: Bool = true) async throws {
     try await region.broker.subscriptions.createSubscription("s", on: name, at: initial, isReplicated: isReplicated)

@@ -67,8 +67,8 @@ final class WithdrawalCheck: @unchecked Sendable {
     running += 1
     Task(on: topic.eventLoop) { [self] in
       defer { running -= 1 }
-      let page: DivergencePage? = try? await topic.divergencePage(from: other, after: before)
-      let counts: TopicDivergence? = try? await topic.divergence(from: other, after: before)
+      let page: DivergencePage? = try? await DivergentEntries(of: topic, from: other).page(after: before)
+      let counts: TopicDivergence? = try? await DivergentEntries(of: topic, from: other).summary(after: before)
       guard page?.entries.first?.position != position || counts?.withdrawnMessages == nil else { return }
       witness.report("export", "\(topic.localCluster) does not export its withdrawn entry \(position)")
     }

@@ -217,7 +217,7 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
           guard let topic = $0.topics.loadedTopic(Self.topic) else {
             throw BrokerError.notReady("the topic is not loaded")
           }
-          try await topic.setReplicated(true, subscription: Self.name)
+          try await topic.subscriptionSync.setReplicated(true, subscription: Self.name)
         } then: {
           self.publishedBeforeReplication = self.records.count
         }

@@ -35,8 +35,8 @@ struct TranslationCheck: @unchecked Sendable {
     let here: [Entry] = try await Self.entries(of: topic)
     let origin: OriginKey = OriginKey(region: issuer.name, incarnation: issuer.incarnation)
     for index in mesh.stage.dice.pick(12, of: Array(issued.indices)) {
-      let place: ReadPosition = try await topic.knownReadPosition(at: issued[index].position, of: origin)
-      let found: Position = try await topic.position(of: place, hasPulsarPeer: false).position
+      let place: ReadPosition = try await IDTranslation(topic).knownReadPosition(at: issued[index].position, of: origin)
+      let found: Position = try await IDTranslation(topic).position(of: place, hasPulsarPeer: false).position
       judge(found, for: index, of: issued, here)
     }
   }

@@ -17,7 +17,7 @@ struct VoidExportCheck: @unchecked Sendable {
 
   func run() async {
     var found: Int = 0
-    let reader = VoidReader(of: topic.name) { try await topic.voidPage($1) }
+    let reader = VoidReader(of: topic.name) { try await VoidScan(of: topic).page($1) }
     do {
       try await reader.read(from: [(topic.localCluster, ["\(part.id)"])]) { _, entries in
         for entry in entries {

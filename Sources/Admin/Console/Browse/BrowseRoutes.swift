@@ -33,7 +33,7 @@ struct BrowseRoutes {
       // Checked here, because the audit log records every call of a route that needs `operate`.
       try require(Permission(.operate), request)
       let query: RegionTopics.Query = try PolicyJSON.decode(
-        RegionTopics.Query.self, from: Array(required("query", request).utf8), what: "inter-broker request")
+        RegionTopics.Query.self, from: Array(required("query", request).utf8), what: WireText.brokerRequest.rawValue)
       if case .messages(let peek) = query { audit(peek, request) }
       return try .json(await region.answer(query))
     }

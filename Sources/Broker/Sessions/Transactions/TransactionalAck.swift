@@ -68,7 +68,7 @@ final class TransactionalAck: Sendable {
     guard consumer.isAttached, let subscription = topic.subscriptions[name] else {
       return finish(BrokerError(.consumerNotFound, "The consumer is closed"), in: topic)
     }
-    if let id = ids.first(where: { topic.isForeign($0.position) }) {
+    if let id = ids.first(where: { IDTranslation(topic).isForeign($0.position) }) {
       return finish(Self.foreign(id.position), in: topic)
     }
     topic.transactionAcknowledgements.acknowledge(

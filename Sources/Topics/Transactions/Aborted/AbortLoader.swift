@@ -34,9 +34,9 @@ struct AbortLoader: Sendable {
   /// The ended transactions that have a marker other than a commit, or none.
   private func search(besides buffer: TransactionBuffer) async throws -> AbortedTransactions {
     var (found, recent): (AbortedTransactions, RecentOutcomes) = (AbortedTransactions(), RecentOutcomes())
-    var (unmarked, next): ([TransactionID: Int64], Position) = ([:], .earliest)
-    while case let batch:LogEntries = try await read(after: next), let last: LogEntry = batch.last {
-      for entry in batch {
+    var unmarked: [TransactionID: Int64] = [:]
+    try await HistoryReader(loading: log).forEachPage(from: .earliest) { page in
+      for entry in page.entries {
         let header: EntryHeader = try EntryHeader.parse(entry.payload)
         guard let broker = header.brokerEntryMetadata, let id: TransactionID = broker.transaction, !broker.isVoid,
           buffer.open[id] == nil, buffer.recent[id] != .committed
@@ -50,19 +50,8 @@ struct AbortLoader: Sendable {
         default: break
         }
       }
-      next = last.position
     }
     for (id, ledger) in unmarked.sorted(by: { $0.key < $1.key }) { found.insert(id, throughLedger: ledger) }
     return found
-  }
-
-  private func read(after position: Position) async throws -> LogEntries {
-    try await withCheckedThrowingContinuation { continuation in
-      log.eventLoop.execute {
-        log.read(from: log.position(after: position), maxEntries: 1000, maxBytes: 8 << 20) {
-          continuation.resume(with: $0.mapError { $0 as any Error })
-        }
-      }
-    }
   }
 }

@@ -8,19 +8,24 @@ import PulsarWire
 import Subscriptions
 import TopicLog
 
-/// Message ids that another region issued.
-extension Topic {
+/// Finds the places of message IDs that another region issued.
+package struct IDTranslation: Sendable {
+  private let topic: Topic
+
+  package init(_ topic: Topic) { self.topic = topic }
+
   /// Whether an id is in a range of ledger ids that this log does not use. On the loop.
   package func isForeign(_ id: Position) -> Bool {
     let range = ClientMessageIDs.range(of: id)
-    guard range > 0, range != LedgerNumbers.range(incarnation: incarnation).lowerBound else { return false }
+    guard range > 0, range != LedgerNumbers.range(incarnation: topic.incarnation).lowerBound else { return false }
     // Adopted ledgers are in the range of an earlier incarnation.
-    return log.firstPosition(atOrAfter: Position(ledgerID: range, entryID: 0)).map(ClientMessageIDs.range) != range
+    return topic.log.firstPosition(atOrAfter: Position(ledgerID: range, entryID: 0)).map(ClientMessageIDs.range)
+      != range
   }
 
   /// The origin that issued an id, if it has sent entries here. On the loop.
   package func issuer(of id: Position) -> OriginKey? {
-    watermarks.keys.first {
+    topic.watermarks.keys.first {
       !$0.isPulsar && LedgerNumbers.range(incarnation: $0.incarnation).lowerBound == ClientMessageIDs.range(of: id)
     }
   }
@@ -30,7 +35,7 @@ extension Topic {
     below id: Position, from start: Position, in numbering: MessageNumbering, for options: ConsumerOptions
   ) async -> Bool {
     guard ClientMessageIDs.isMessage(id), numbering.start(at: id) == nil else { return false }
-    let first: Position? = await perform { topic in
+    let first: Position? = await topic.perform { topic in
       if options.wantsCompacted, let end = topic.history.viewThrough, start <= end { return start }
       return topic.log.firstPosition(atOrAfter: start)
     }
@@ -41,7 +46,7 @@ extension Topic {
 
   /// Describes a stored position for another region. The result is empty if the log does not have that ledger.
   package func readPosition(at position: Position) async throws -> ReadPosition {
-    if let place = try await inTask({ try await $0.readPosition(inViewAt: position) }) { return place }
+    if let place = try await topic.inTask({ _ in try await readPosition(inViewAt: position) }) { return place }
     var (search, entries) = try await originSearch()
     let start = entries.index(atOrAfter: Position(ledgerID: position.ledgerID, entryID: 0))
     guard start < entries.count, entries.position(at: start).ledgerID == position.ledgerID else {
@@ -57,7 +62,7 @@ extension Topic {
   package func knownReadPosition(at position: Position, of issuer: OriginKey) async throws -> ReadPosition {
     let mark: ReadPosition.Mark = ReadPosition.Mark(issuer, position)
     var place: ReadPosition = ReadPosition(unread: [mark], entry: mark)
-    let (start, wasRefilled): (EpochStart?, Bool) = await perform {
+    let (start, wasRefilled): (EpochStart?, Bool) = await topic.perform {
       ($0.epochStarts.last(of: issuer, atOrBefore: position), $0.epochStarts.wasRefilled(issuer))
     }
     guard start != nil || wasRefilled else { return place }
@@ -82,20 +87,20 @@ extension Topic {
   {
     var (search, entries) = try await originSearch()
     // After the log was listed: entries that are trimmed meanwhile are then in one of the two.
-    if let found = try await inTask({ try await $0.position(inViewOf: place) }) { return found }
-    let hasPulsarOrigin = await perform { $0.watermarks.keys.contains(where: \.isPulsar) }
+    if let found = try await topic.inTask({ _ in try await position(inViewOf: place) }) { return found }
+    let hasPulsarOrigin = await topic.perform { $0.watermarks.keys.contains(where: \.isPulsar) }
     let found = try await search.locate(place, hasPulsarEntries: hasPulsarPeer || hasPulsarOrigin)
     return (entries.position(at: found.index), found.isExact)
   }
 
   private func readPosition(inViewAt position: Position) async throws -> ReadPosition? {
-    guard let end = history.viewThrough, position <= end,
+    guard let end = topic.history.viewThrough, position <= end,
       ClientMessageIDs.range(of: position) == ClientMessageIDs.range(of: end)
     else { return nil }
-    var search: ViewSearch = ViewSearch(subscriptionSync.requireHost().index)
+    var search: ViewSearch = ViewSearch(topic.subscriptionSync.requireHost().index)
     var read: OriginVector = try await search.vector(before: position).filter { !$0.key.isPulsar }
     // The other region may still have the later entries that compaction has removed here.
-    let local = OriginKey(region: localCluster, incarnation: incarnation)
+    let local = OriginKey(region: topic.localCluster, incarnation: topic.incarnation)
     read[local] = read[local].map {
       min($0, Position(ledgerID: position.ledgerID, entryID: max(0, position.entryID) - 1))
     }
@@ -106,8 +111,8 @@ extension Topic {
   }
 
   private func position(inViewOf place: ReadPosition) async throws -> (position: Position, isExact: Bool)? {
-    guard history.viewThrough != nil else { return nil }
-    let search: ViewSearch = ViewSearch(subscriptionSync.requireHost().index)
+    guard topic.history.viewThrough != nil else { return nil }
+    let search: ViewSearch = ViewSearch(topic.subscriptionSync.requireHost().index)
     let read: OriginVector = Dictionary(
       place.unread.map {
         ($0.origin, Position(ledgerID: $0.position.ledgerID, entryID: max(0, $0.position.entryID) - 1))
@@ -119,8 +124,8 @@ extension Topic {
   }
 
   private func originSearch() async throws -> (OriginSearch, EntryIndex) {
-    let (entries, watermarks) = try await onLoop { (EntryIndex(of: $0.log), $0.watermarks) }
-    let local = OriginKey(region: localCluster, incarnation: incarnation)
+    let (entries, watermarks) = try await topic.onLoop { (EntryIndex(of: $0.log), $0.watermarks) }
+    let local = OriginKey(region: topic.localCluster, incarnation: topic.incarnation)
     let marks = watermarks.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map {
       ReadPosition.Mark($0.key, Position(ledgerID: $0.value.ledgerID, entryID: $0.value.entryID))
     }
@@ -128,30 +133,26 @@ extension Topic {
       local: local, watermarks: marks.sorted { $0.incarnation < $1.incarnation }, count: entries.count
     ) { index, limit in
       let position = entries.position(at: index)
-      let batch = try await self.read(from: position, maxEntries: limit, maxBytes: 256 << 10)
-      guard batch.first?.position == position else {
-        throw BrokerError.notReady("Topic \(self.name) was trimmed while a message id was translated: try again")
+      let page: HistoryReader.Page = try await HistoryReader(of: topic, readsView: false).page(
+        from: position, maxEntries: limit, maxBytes: 256 << 10)
+      guard page.entries.first?.position == position else {
+        throw BrokerError.notReady("Topic \(topic.name) was trimmed while a message id was translated: try again")
       }
-      return try await self.onLoop { topic in
-        try batch.prefix(limit).map { try OriginSearch.Entry($0, in: topic.log, local: local) }
-      }
+      return try page.parsed().map { OriginSearch.Entry($0, local: local) }
     }
     return (search, entries)
   }
 }
 
 extension OriginSearch.Entry {
-  fileprivate init(_ entry: LogEntry, in log: TopicLog, local: OriginKey) throws {
+  fileprivate init(_ entry: HistoryEntry, local: OriginKey) {
     self.init()
-    isHidden = log.isHidden(entry)
-    let header = try EntryHeader.parse(entry.payload)
-    let broker = header.brokerEntryMetadata
-    if let index = broker?.index, let own = broker?.localMessages { counts = (own, index &+ 1 &- own) }
-    if let stamp = broker?.origin {
-      let origin = OriginKey(region: stamp.region, incarnation: stamp.incarnation)
-      if !origin.isPulsar { mark = .init(origin, Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)) }
-    } else if try MessageMetadataView(header.metadata).replicatedFrom == nil {
-      mark = .init(local, entry.position)
+    // Replicated subscriptions of Apache Pulsar write records too, which count as messages here.
+    isHidden =
+      entry.state == .record ? entry.broker?.transaction != nil : entry.state != .visible && entry.state != .undecided
+    if let index = entry.broker?.index, let own = entry.broker?.localMessages { counts = (own, index &+ 1 &- own) }
+    if entry.origin.map({ !$0.isPulsar }) ?? (entry.metadata.replicatedFrom == nil) {
+      mark = .init(entry.origin ?? local, entry.originPosition)
     }
   }
 }

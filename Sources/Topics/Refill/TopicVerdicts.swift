@@ -11,73 +11,70 @@ import TopicLog
 import Transactions
 
 /// A topic's part in finding and following the verdicts of a refill.
-extension Topic {
+package struct TopicVerdicts: Sendable {
+  private let topic: Topic
+
+  package init(_ topic: Topic) { self.topic = topic }
+
   /// Reads one page, which is limited in time and size.
   package func examine(_ question: TransactionEvidence.Question, after start: Position) async throws
     -> TransactionEvidence
   {
-    try await inTask { topic in
+    try await topic.inTask { topic in
       let regions: Set<String> = topic.sharedPolicies.value.plan.remoteClusters.union(
         topic.watermarks.keys.map(\.region))
       var scan: EvidenceScan = EvidenceScan(
         question, local: OriginKey(region: topic.localCluster, incarnation: topic.incarnation),
-        lastUndrainedEpoch: topic.lastUndrainedEpoch, backlog: topic.backlogToActiveRegion,
+        lastUndrainedEpoch: topic.lastUndrainedEpoch, backlog: backlogToActiveRegion,
         peers: regions.subtracting([topic.localCluster]).count)
       var next: Position? = question != .standing && topic.transactions.isUsed ? start : nil
       let (end, deadline): (Position, NIODeadline) = (topic.log.lastConfirmed, .now() + .seconds(2))
       while let position = next, !scan.isFull, .now() < deadline {
-        next = try await topic.feed(&scan, after: position).flatMap { $0 < end ? $0 : nil }
+        next = try await feed(&scan, after: position).flatMap { $0 < end ? $0 : nil }
       }
       try topic.requireOpen()
       var evidence: TransactionEvidence = scan.result
-      (evidence.standing, evidence.next) = (topic.evidenceStanding, next)
+      (evidence.standing, evidence.next) = (evidenceStanding, next)
       return evidence
     }
   }
 
   /// Returns the last entry that it has read; nil at the end. Must run in a task on the loop.
   private func feed(_ scan: inout EvidenceScan, after position: Position) async throws -> Position? {
-    usage.noteUse()
-    guard let first: Position = history.first(after: position) else { return nil }
-    let entries: LogEntries = try await withCheckedThrowingContinuation { continuation in
-      history.read(from: first, maxEntries: 1000, maxBytes: 512 << 10, readAhead: false) {
-        continuation.resume(with: $0.mapError { $0 as any Error })
-      }
-    }
-    for stored in entries {
-      let header: EntryHeader = try EntryHeader.parse(stored.payload)
-      guard let broker = header.brokerEntryMetadata, let id = broker.transaction, broker.isAtomic,
-        let content = TransactionEntry.Content(header)
+    topic.usage.noteUse()
+    guard position < topic.log.lastConfirmed else { return nil }
+    let page: HistoryReader.Page = try await HistoryReader(of: topic).page(
+      from: position.moved(by: 1), maxBytes: 512 << 10)
+    for entry in try page.parsed() {
+      guard let broker = entry.broker, let id = broker.transaction, broker.isAtomic,
+        let content = TransactionEntry.Content(entry.header)
       else { continue }
-      // Only the recent outcomes cover a part without messages.
-      let isVoid: Bool = broker.isVoid || transactionDesk?.buffer.recent[id] == .void
-      try scan.add(
-        TransactionEntry(content, of: id, broker), at: stored.position,
-        isVoid ? .hidden(isAtomic: true) : transactions.replication(of: id, isAtomic: true))
+      try scan.add(TransactionEntry(content, of: id, broker), at: entry.stored.position, entry.disposition)
     }
-    return entries.last?.position
+    return page.entries.last?.position
   }
 
   private var backlogToActiveRegion: EvidenceScan.Backlog? {
-    guard let active: String = fence?.home.region, sharedPolicies.value.plan.remoteClusters.contains(active),
-      let cursor: TopicCursor = log.cursors[Self.replicatorCursorName(active)]
+    guard let active: String = topic.fence?.home.region,
+      topic.sharedPolicies.value.plan.remoteClusters.contains(active),
+      let cursor: TopicCursor = topic.log.cursors[Topic.replicatorCursorName(active)]
     else { return nil }
     // A cursor that was moved back to send history says nothing about the failover.
     let history: Position =
-      refillOrder?.region == active ? .latest : cursor.properties[.historyLedger, .historyEntry] ?? .earliest
+      topic.refillOrder?.region == active ? .latest : cursor.properties[.historyLedger, .historyEntry] ?? .earliest
     return EvidenceScan.Backlog(
       after: max(cursor.markDelete, history), gaps: ReplicationGaps(properties: cursor.properties, region: active))
   }
 
   private var evidenceStanding: TransactionEvidence.Standing {
     var standing: TransactionEvidence.Standing = TransactionEvidence.Standing()
-    standing.hasTransactions = transactions.isUsed
-    standing.followsForcedFailover = transactions.isUsed && lastUndrainedEpoch > 0
-    standing.hasSkips = inboundGaps.values.contains { $0.records.contains { $0.reason == .skipped } }
-    for (origin, last) in watermarks where last > OriginPosition.none {
+    standing.hasTransactions = topic.transactions.isUsed
+    standing.followsForcedFailover = topic.transactions.isUsed && topic.lastUndrainedEpoch > 0
+    standing.hasSkips = topic.inboundGaps.values.contains { $0.records.contains { $0.reason == .skipped } }
+    for (origin, last) in topic.watermarks where last > OriginPosition.none {
       let position: Position = Position(ledgerID: last.ledgerID, entryID: last.entryID)
       standing.watermarks.append(.init(region: origin.region, incarnation: origin.incarnation, position: position))
-      guard fence?.hasEntered == true, let cut = EpochEntry.cut(of: origin, in: progressCursor.properties),
+      guard topic.fence?.hasEntered == true, let cut = EpochEntry.cut(of: origin, in: topic.progressCursor.properties),
         cut > .earliest
       else { continue }
       standing.cuts.append(.init(region: origin.region, incarnation: origin.incarnation, position: cut))
@@ -89,7 +86,7 @@ extension Topic {
 
   /// Makes committed transactions void. Returns when that is durable.
   package func hide(_ void: TransactionRanges) async throws {
-    let backupCursor: TopicCursor? = try await onLoop { topic in
+    let backupCursor: TopicCursor? = try await topic.onLoop { topic in
       try topic.requireOpen()
       topic.transactionDesk?.overrule(void.ids, topic)
       topic.logger.warning("a refill hid committed transactions that are void in the active region")
@@ -97,11 +94,11 @@ extension Topic {
       return topic.backup.cursor
     }
     try await backupCursor?.flush()
-    try await snapshots.save()
+    try await topic.snapshots.save()
   }
 
   package func keep(_ inputs: [TransactionEvidence.Input], reportedBy region: String) async throws {
-    try await inTask { topic in
+    try await topic.inTask { topic in
       try topic.requireOpen()
       let incarnations: [UInt64] = inputs.compactMap { UInt64($0.last.incarnation) }
       guard incarnations.count == inputs.count else {
