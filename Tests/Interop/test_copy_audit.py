@@ -181,16 +181,36 @@ def test_a_deletion_still_stops_it_once_replication_has_recreated_the_topic(vote
         assert_backlog(drill, "eu", "repaired", range(11))
 
 
+def test_a_deletion_of_a_standbys_messages_stops_it_although_another_gap_is_accepted(tmp_path):
+    with Voters(tmp_path, ("us", "eu", "ap")) as voters, AutoDrill(voters, "third", options=None) as drill:
+        drill.cli("failover run", "--to=ap --yes")
+        for topic in "tu":
+            publish(drill, topic, range(3), "ap")
+        drill.cli("failover run", "--to=us --yes")
+        for topic in "tu":
+            voters.eu.admin("DELETE", f"persistent/{drill.namespace}/{topic}?force=true")
+            publish(drill, topic, [3])
+            await_lag(drill, f"{drill.namespace}/{topic} after")
+            findings = json.loads(drill.cli("failover plan", "--to=eu --json", code=1))["findings"]
+            listed = [one["items"] for one in findings if "has deleted messages that ap" in str(one)]
+            assert listed == [[f"persistent://{drill.namespace}/{topic}"]]
+            voters.run("accept-loss", "--link=ap:eu", "--confirm=ap:eu")
+
+
 def test_a_namespace_that_is_newer_than_the_snapshot_is_reported(voters):
     take_snapshot(voters.eu)
     with AutoDrill(voters, "newer", options=None) as drill:
-        publish(drill, "t", range(10))
+        for topic in "tuw":
+            publish(drill, topic, range(10), "eu")
         await_unloaded(drill)
         restore_snapshot(voters.eu)
         await_lag(drill, f"eu no longer has {drill.namespace}")
         drill.cli("replication refill", "--region=eu --yes")
+        for topic in "tuw":
+            publish(drill, topic, [10], "eu")
+            for region in voters.regions:
+                assert_backlog(drill, region, topic, range(11))
         drill.await_ok()
-        assert_backlog(drill, "eu", "t", range(10))
 
 
 def test_shared_ids_can_restart_after_an_origin_was_replaced(voters):
@@ -199,7 +219,7 @@ def test_shared_ids_can_restart_after_an_origin_was_replaced(voters):
         publish(drill, "t", range(10))
         voters.run("replication", "refill", f"{drill.namespace}/t", "--region=us", "--replace", "--yes")
         drill.cli("failover run", "--to=us --message-ids=shared --yes")
-        drill.await_ok()
+        assert "Message IDs will be shared" not in drill.cli("failover plan", "--to=eu")
 
 
 def test_a_second_survivor_that_collects_out_of_order_says_so(tmp_path):

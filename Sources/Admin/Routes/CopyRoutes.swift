@@ -21,14 +21,10 @@ struct CopyRoutes {
   }
 
   /// A restored region would give a new copy the ledger IDs of the messages that the refill returns.
-  private func skipLostLedgers(of namespace: NamespaceName) async throws {
+  private func skipLostLedgers(_ known: [Int64]) async throws {
     let store: PolicyStore = try broker.policies
-    guard let record = try await store.policies(for: namespace).copyRecord else { return }
     let limit: Int64 = try await LedgerNumbers.highest(in: store.metadata)
-    guard
-      let last = record.shortfalls.values.flatMap(\.listed).compactMap(\.last?.ledgerID).filter({ $0 > 0 && $0 < limit }
-      ).max()
-    else { return }
+    guard let last = known.filter({ $0 > 0 && $0 < limit }).max() else { return }
     try await LedgerNumbers.follow(last, in: store.metadata)
   }
 
@@ -53,7 +49,7 @@ struct CopyRoutes {
       guard (refill.different ?? [:]).values.joined().allSatisfy({ $0.namespace == namespace }) else {
         throw PolicyError(.badRequest, "Invalid comparison: expected topics of \(namespace)")
       }
-      if refill.different == nil { try await skipLostLedgers(of: namespace) }
+      try await skipLostLedgers(refill.lastLedgers ?? [])
       let known: [String] = try refill.sources.filter { try broker.policies.cachedCluster($0) != nil }
       return try await .json(
         broker.policies.updateCopy(of: namespace) {

@@ -88,8 +88,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     package var transactions: [Transaction]?
     /// True if another region has messages that were published here, and that this copy has lost by a restore.
     package var isRolledBack: Bool?
-    /// True if this copy retains messages that the target has lost by deleting its own.
-    package var isDeletedInTarget: Bool?
+    /// The latest messages that this copy retains, and that the target has lost by deleting its own.
+    package var deletedInTarget: ReplicationGap?
 
     package init(name: String) { self.name = name }
   }

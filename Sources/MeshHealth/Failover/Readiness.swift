@@ -1,6 +1,7 @@
 import Bytes
 import Catalog
 import Failover
+import Statistics
 import Verification
 
 /// Judges whether the clients of a namespace can move to a region: facts in, findings out. Commands, the console, the
@@ -90,13 +91,17 @@ package struct Readiness: Sendable {
 
   /// Once replication has recreated a deleted topic, its watermark looks complete to the audit.
   private func deletions(unlessAcceptedIn gaps: [Finding]) -> [Finding] {
-    sources.compactMap { source, observation in
-      guard case .topics(let facts) = observation,
-        !gaps.contains(where: { $0.subject.region == source && $0.severity == .notice })
-      else { return nil }
+    var all: [String: FailoverFacts] = topics
+    for case (let source, .topics(let facts)) in sources { all[source] = facts }
+    return all.sorted { $0.key < $1.key }.compactMap { source, facts in
+      let accepted: [AcceptedGaps] = mesh.statuses.flatMap { $0.acceptedGaps ?? [] }.filter {
+        $0.origin.region == source && $0.to == to
+      }
+      let areAllAccepted: Bool = gaps.contains { $0.subject.region == source && $0.severity == .notice }
+      func isOpen(_ gap: ReplicationGap) -> Bool { !accepted.contains { $0.gaps.includes(gap) ?? areAllAccepted } }
       return finding(
         .critical, .gap, "\(to) has deleted messages that \(source) retains in these topics",
-        items: facts.topics.filter { $0.isDeletedInTarget == true }.map(\.name),
+        items: facts.topics.filter { $0.deletedInTarget.map(isOpen) == true }.map(\.name),
         remedy: "Run `meridian replication refill TOPIC --region \(to) --replace`. "
           + "To accept the loss: `meridian accept-loss --link \(source):\(to) --namespace \(namespace)`.")
     }

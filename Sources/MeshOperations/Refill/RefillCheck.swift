@@ -16,7 +16,15 @@ struct RefillCheck {
   private var target: String { proposal.plan.order.region }
   private var sources: [String] { proposal.regions.map(\.name).filter { $0 != target } }
 
-  func begin() async throws { try await tell(RefillComparison(of: request.topic, from: sources)) }
+  func begin() async throws {
+    let own: [RefillTopic.Origin] = proposal.plan.topics.flatMap(\.sources.values).flatMap(\.watermarks).filter {
+      $0.region == target
+    }
+    var start = RefillComparison(of: request.topic, from: sources)
+    start.lastLedgers = Dictionary(own.map { ($0.incarnation, $0.position.ledgerID) }, uniquingKeysWith: max).values
+      .sorted()
+    try await tell(start)
+  }
 
   /// Returns what to tell the operator about missing messages; empty if there are none.
   mutating func conclude() async throws -> [String] {

@@ -43,6 +43,9 @@ package struct GapTally: Codable, Sendable, Equatable {
   /// gaps disappear with their topics.
   package func covers(_ later: GapTally) -> Bool { uncovered(in: later) == 0 }
 
+  /// Nil if it has too many to tell.
+  package func includes(_ gap: ReplicationGap) -> Bool? { fingerprints?.contains(gap.fingerprint) }
+
   /// How many unintended gaps of `other` are not known to be among these. Without fingerprints, it is an estimate.
   package func uncovered(in other: GapTally) -> Int {
     if other.unintended == unintended, other.digest == digest { return 0 }

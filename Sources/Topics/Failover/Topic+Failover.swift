@@ -126,7 +126,7 @@ extension Topic {
     }
     for gap in runningReplicators[target]?.progress?.gaps ?? []
     where gap.reason == .deleted && history.first(after: gap.from).map(gap.contains) == true {
-      facts.isDeletedInTarget = true
+      facts.deletedInTarget = gap
     }
     facts.transactions = failoverTransactions(to: target)?.facts
     facts.readers = subscriptions.count - facts.subscriptions.count
