@@ -133,6 +133,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case quorumMaxLagMs = "meridian.quorum.maxLagMs"
   case quorumLedger = "meridian.quorum.ledger"
   case quorumEntry = "meridian.quorum.entry"
+  case quorumShownLedger = "meridian.quorum.shownLedger"
+  case quorumShownEntry = "meridian.quorum.shownEntry"
   case quorumStartLedger = "meridian.quorum.startLedger.*"
   case quorumStartEntry = "meridian.quorum.startEntry.*"
   case quorumFailed = "meridian.quorum.failed.*"

@@ -205,7 +205,7 @@ def test_the_admin_api_shows_and_takes_shared_ids(voters):
         assert (id_at("messageid/1"), id_at("getMessageIdByIndex?index=12")) == (ids[0], ids[12])
         stored = listed(json.loads(voters.run("topics", "stats-internal", topic, "--context=eu")))
         assert stored == listed(eu.admin("GET", f"{path}/internal-info"))
-        assert max(stored + listed(us.admin("GET", f"{path}/internalStats")))[0] < EPOCH
+        assert max(stored + listed(us.admin("GET", f"{path}/internal-info")))[0] < EPOCH
 
         for name, (ledger, entry) in {"shared": ids[12], "stored": stored[12]}.items():
             answer = eu.call("GET", f"{path}/ledger/{ledger}/entry/{entry}")

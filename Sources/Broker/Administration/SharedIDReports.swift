@@ -1,12 +1,19 @@
 import Catalog
+import LinkWire
 import PulsarWire
 import Statistics
 import TopicLog
 import Topics
 
-/// Answers admin calls with the IDs that consumers see. Each answer is nil unless the topic shows shared IDs in this region.
+/// Answers admin calls with the IDs that consumers see. Each answer is nil unless the topic shows shared IDs.
 /// Thread-safe.
 package struct SharedIDReports: Sendable {
+  /// The names are on the wire.
+  struct LastID: Codable, Sendable {
+    let id: Position
+    let batchSize: Int32?
+  }
+
   private let broker: Broker
 
   package init(_ broker: Broker) { self.broker = broker }
@@ -21,15 +28,31 @@ package struct SharedIDReports: Sendable {
     return try await broker.idResolver.requireResolved(id, in: topic).position
   }
 
+  /// A standby asks the active region.
   package func lastID(of name: TopicName) async throws -> MessageIDData? {
-    guard let (topic, numbering) = try await numbered(name) else { return nil }
-    var last: MessageIDData = try await topic.lastMessageID(through: topic.quorumEnd())
-    let id: Position = numbering.shown(Position(ledgerID: last.ledgerID, entryID: last.entryID))
-    (last.ledgerID, last.entryID) = (id.ledgerID, id.entryID)
-    return last
+    var last: LastID? = try await broker.queries.report(of: name, \.wantsLastID)
+    if last == nil { last = try await ownLastID(of: name) }
+    guard let last else { return nil }
+    var id = MessageIDData(ledgerID: last.id.ledgerID, entryID: last.id.entryID, partition: Int32(name.partition ?? -1))
+    if let size = last.batchSize { (id.batchIndex, id.batchSize) = (size &- 1, size) }
+    return id
   }
 
+  /// A standby asks the active region.
   package func internalStats(of name: TopicName) async throws -> TopicInternalStats? {
+    if let stats: TopicInternalStats = try await broker.queries.report(of: name, \.wantsInternalStats) { return stats }
+    return try await ownInternalStats(of: name)
+  }
+
+  func ownLastID(of name: TopicName) async throws -> LastID? {
+    guard home(sharing: name) != nil else { return nil }
+    if let last: LastID = try await broker.peers.askOwner(of: name, .sharedLastID) { return last }
+    guard let (topic, numbering) = try await numbered(name) else { return nil }
+    let last: MessageIDData = try await topic.lastMessageID(through: topic.quorumEnd())
+    return LastID(id: numbering.shown(last.position), batchSize: last.batchSize)
+  }
+
+  func ownInternalStats(of name: TopicName) async throws -> TopicInternalStats? {
     guard home(sharing: name) != nil else { return nil }
     if let stats: TopicInternalStats = try await broker.peers.askOwner(of: name, .sharedInternalStats) { return stats }
     guard let (topic, numbering) = try await numbered(name) else { return nil }

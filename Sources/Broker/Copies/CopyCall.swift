@@ -18,6 +18,7 @@ enum CopyCall: Codable, Sendable {
     let seen: Lineage.Mark?
     let revision: Int64
     let isRestored: Bool
+    let restoredAtMs: Int64?
     let isUrgent: Bool
     /// Whether the receiver keeps or awaits a result of the caller.
     let needsResult: Bool

@@ -82,7 +82,7 @@ struct CopyResponder: Sendable {
     let record: CopyRecord = policies.copyRecord ?? CopyRecord()
     return CopyCall.Standing(
       incarnation: broker.configuration.incarnation, seen: try await lineage.mark(of: peer), revision: record.revision,
-      isRestored: record.isRestored, isUrgent: record.isUrgent(for: peer),
+      isRestored: record.isRestored, restoredAtMs: record.restoredAtMs, isUrgent: record.isUrgent(for: peer),
       needsResult: record.awaits.contains(peer) || record.shortfalls[peer] != nil,
       listed: record.shortfalls[peer]?.listed.map(\.topic) ?? [], isRefilling: policies.refill != nil,
       sendsBack: broker.resolver.destinations(of: namespace).contains(peer))
@@ -94,6 +94,13 @@ extension CopyResponder: RestoreInquiry {
     do { return try await CopyCall.standing(of: region, in: namespace, from: broker).isRestored } catch is CopyCall
       .Unsupported
     { return false }
+  }
+
+  func wasRestored(_ region: String, in namespace: NamespaceName, sinceMs: Int64) async throws -> Bool {
+    do {
+      let standing: CopyCall.Standing = try await CopyCall.standing(of: region, in: namespace, from: broker)
+      return standing.isRestored || standing.restoredAtMs ?? .min >= sinceMs
+    } catch is CopyCall.Unsupported { return false }
   }
 
   func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, heldBy region: String) async throws {

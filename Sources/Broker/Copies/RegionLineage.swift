@@ -58,7 +58,9 @@ package final class RegionLineage: Sendable {
       let others: Set<String> = Set(stored.replicationClusters).subtracting([policies.localCluster])
       guard others.contains(peer) || votes.vote(of: namespace)?.mandate.policy.witness == peer else { continue }
       let record: CopyRecord = try await policies.updateCopy(of: namespace) {
+        let before: CopyRecord = $0
         $0.noteRestore(losing: mark.run, in: stored.home?.epoch ?? 0, peers: others)
+        if $0 != before { $0.restoredAtMs = WallClock.nowMs() }
       }
       guard record.isRestored, stored.copyRecord?.isRestored != true else { continue }
       logger.warning(

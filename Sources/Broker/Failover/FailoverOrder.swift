@@ -155,7 +155,7 @@ extension ClientSession {
   }
 
   /// Empty if the connection does not use the namespace.
-  fileprivate func libraries(in namespace: NamespaceName) -> [ConnectedLibrary] {
+  func libraries(in namespace: NamespaceName) -> [ConnectedLibrary] {
     topicUses.map(\.topic).filter { $0.namespace == namespace }.min().map { [connectedLibrary(using: $0)] } ?? []
   }
 

@@ -41,6 +41,7 @@ package struct TopicGlance: Codable, Sendable {
     for (index, facts) in others.flatMap({ zip(all.indices, $0) }) {
       all[index].topics += facts.topics
       all[index].clients += facts.clients
+      all[index].libraries = ConnectedLibrary.examples(of: (all[index].libraries ?? []) + (facts.libraries ?? []))
       all[index].problems += facts.problems
     }
     return all
@@ -49,7 +50,12 @@ package struct TopicGlance: Codable, Sendable {
   func answer(by broker: Broker) async -> [FailoverFacts] {
     let left: Set<NamespaceName> = Set(targets.filter { $0.region != broker.policies.localCluster }.map(\.namespace))
     var clients: [NamespaceName: Set<FailoverFacts.Client>] = [:]
+    var libraries: [NamespaceName: [ConnectedLibrary]] = [:]
     if !left.isEmpty {
+      let found: [(NamespaceName, [ConnectedLibrary])] = await broker.sessions.collect { session in
+        left.intersection(session.topicUses.map(\.topic.namespace)).map { ($0, session.libraries(in: $0)) }
+      }
+      for (namespace, some) in found { libraries[namespace, default: []] += some }
       for use in await broker.sessions.collect({ $0.failoverClients.filter { left.contains($0.namespace) } }) {
         clients[use.namespace, default: []].insert(use.client)
       }
@@ -60,6 +66,7 @@ package struct TopicGlance: Codable, Sendable {
         topics: await Self.loaded(for: target, broker), clients: [], problems: [])
       if left.contains(target.namespace) { await Self.addUnloaded(for: target, broker, to: &facts) }
       Self.add(clients[target.namespace] ?? [], to: &facts)
+      facts.libraries = ConnectedLibrary.examples(of: libraries[target.namespace] ?? [])
       var counts: [Flaw: Int] = [:]
       facts.topics = facts.topics.sorted { $0.name < $1.name }.filter { topic in
         let flaws: [Flaw] = Self.flaws(of: topic)

@@ -15,6 +15,8 @@ package final class LocalDeletions: Sendable {
   }
 
   static let root: String = "/local-deletions/"
+  /// The names of the topics that any region of a series has deleted, while others may still have them.
+  static let seriesRoot: String = "/series-deletions/"
 
   private let context: BrokerContext
   private let turns: TurnReceiver
@@ -43,6 +45,46 @@ package final class LocalDeletions: Sendable {
     }
   }
 
+  /// Call it before an operator's deletion. No message ID is at risk until the topic is created again.
+  func noteInSeries(_ names: [TopicName]) async throws {
+    let shared: [TopicName] = names.filter {
+      $0.isPersistent && context.policies.unmarkedSeries(of: $0.namespace) != nil
+    }
+    _ = try await shared.concurrentMap(atOnce: 64) { [context] name in
+      let gap = ReplicationGap(from: .earliest, through: .earliest, recordedAtMs: WallClock.nowMs(), reason: .deleted)
+      _ = try await context.metadata.put(
+        Self.seriesRoot + name.storagePath, PolicyJSON.encode(Record(topic: name, gap: gap)), expected: .any, lease: nil
+      )
+    }
+  }
+
+  /// Marks the region if it is about to begin a second history of the topic.
+  func willCreate(_ name: TopicName) async throws {
+    guard context.policies.unmarkedSeries(of: name.namespace) != nil,
+      let stored = try await context.metadata.get(Self.seriesRoot + name.storagePath),
+      try await StoredLog.read(name: name.storagePath, metadata: context.metadata) == nil
+    else { return }
+    if try await isRetainedElsewhere(PolicyJSON.decode(Record.self, from: stored.value, what: "deleted topic")) {
+      try await context.policies.markSeries(.deletion, by: name)
+    } else {
+      try await Self.forget(name, in: context.metadata)
+    }
+    do { try await context.metadata.delete(Self.seriesRoot + name.storagePath, expected: .any) } catch MetadataError
+      .notFound
+    {}
+  }
+
+  /// Whether a copy from before the deletion has messages. Also true if a region does not answer.
+  private func isRetainedElsewhere(_ record: Record) async -> Bool {
+    let (name, deletedAtMs): (TopicName, Int64) = (record.topic, record.gap.recordedAtMs)
+    return await context.policies.replicationPlan(of: name)?.remoteClusters.sorted().concurrentMap { [turns] region in
+      guard let answer = try? await turns.entries(of: name, in: region, for: .init(region: region, incarnation: 0))
+      else { return true }
+      guard answer.ageMs ?? .max >= WallClock.nowMs() - deletedAtMs else { return false }
+      return answer.retainsFor.map { !$0.isEmpty } ?? answer.holdings.contains { $0.last > .earliest }
+    }.contains(true) == true
+  }
+
   /// A refill restores the topic, or no other region has it any longer.
   static func forget(_ name: TopicName, in metadata: any MetadataStore) async throws {
     do { try await metadata.delete(key(name), expected: .any) } catch MetadataError.notFound {}
@@ -69,6 +111,18 @@ package final class LocalDeletions: Sendable {
       if last == nil { try await Self.forget(record.topic, in: context.metadata) } else { kept.append(record) }
     }
     open.withLockedValue { $0 = kept }
+    _ = try await context.metadata.list(prefix: Self.seriesRoot).concurrentMap(atOnce: 16) { [self] stored in
+      let record: Record = try PolicyJSON.decode(Record.self, from: stored.value, what: "deleted topic")
+      guard record.gap.recordedAtMs >= cutoffMs else { return }
+      // A topic that is still there a minute later was not deleted after all.
+      if try await StoredLog.read(name: record.topic.storagePath, metadata: context.metadata) != nil {
+        guard WallClock.nowMs() - record.gap.recordedAtMs > 60_000, !context.policies.isBeingDeleted(record.topic)
+        else { return }
+      } else if await isRetainedElsewhere(record) {
+        return
+      }
+      try await context.metadata.delete(stored.key, expected: .exactly(stored.version))
+    }
   }
 
   /// The last entry of this region that another one has stored. Nil if all have answered that they have none.

@@ -45,6 +45,9 @@ public final class TopicDeleter: Sendable {
     peers: PeerClient, catalog: TopicCatalog, indexer: IdleIndexer, topics: TopicProvider, turns: TurnReceiver
   ) {
     localDeletions = LocalDeletions(context: context, turns: turns)
+    topics.beforeCreation.withLockedValue { [localDeletions] in
+      $0 = { [weak localDeletions] in try await localDeletions?.willCreate($0) }
+    }
     standbyGuard = StandbyDeletionGuard(context: context, turns: turns)
     (self.context, self.directory) = (context, directory)
     (self.idleTopics, self.resolver, self.peers) = (idleTopics, resolver, peers)
@@ -74,7 +77,7 @@ public final class TopicDeleter: Sendable {
     try await context.policies.requireUnprotected(name.namespace, to: "delete topic \(name)")
     if end != .forsaken {
       try await standbyGuard.check(name, parts: [name])
-      try await markSeries(deleting: name, end)
+      try await localDeletions.noteInSeries([name])
     }
     if end != .forced {
       // Checked and closed in one: nobody can publish in between. Nothing that may fail comes behind that but the removal,
@@ -97,18 +100,6 @@ public final class TopicDeleter: Sendable {
     }
   }
 
-  /// The other regions keep their copies. A deletion that is refused, or that removes no message, changes nothing.
-  private func markSeries(deleting name: TopicName, _ end: TopicEnd) async throws {
-    guard context.policies.unmarkedSeries(of: name.namespace) != nil else { return }
-    // A forced deletion must also work for a topic that cannot be loaded.
-    let topic: Topic? = end == .forced ? topics.loadedTopic(name) : try await topics.existingTopic(name)
-    let isEmpty: Bool? = try await topic?.onLoop { topic in
-      if end != .forced { try topic.usage.requireDeletable() }
-      return topic.history.first(after: .earliest) == nil && topic.lifecycle.pendingAppends == 0
-    }
-    if isEmpty != true { try await context.policies.markSeries(.deletion, by: name) }
-  }
-
   /// Deletes a partitioned topic with all its partitions. Without `force`, connected clients, a backlog and replication
   /// are reasons to refuse. If it fails half way, the topic is gone all the same, and the rest is removed later.
   public func deletePartitionedTopic(_ name: TopicName, force: Bool) async throws {
@@ -121,7 +112,7 @@ public final class TopicDeleter: Sendable {
     }
     try context.policies.requireNoRestore(of: name)
     if force {
-      try await context.policies.markSeries(.deletion, by: name)
+      try await localDeletions.noteInSeries((0..<count).map { name.partition($0) })
       try await localDeletions.record((0..<count).map { name.partition($0) })
     }
     guard !force, let whole = try await resolver.partitionedMetadata(of: name) else {
@@ -133,7 +124,7 @@ public final class TopicDeleter: Sendable {
         try await reserve(name.partition(index))
         reserved.append(name.partition(index))
       }
-      try await context.policies.markSeries(.deletion, by: name)
+      try await localDeletions.noteInSeries((0..<count).map { name.partition($0) })
       try await context.policies.mark(.partitionedTopic(name))
     } catch {
       await release(reserved)
@@ -262,6 +253,7 @@ public final class TopicDeleter: Sendable {
     try await witness(in: namespace)?.willDelete(namespace)
     for root in SchemaStore.roots + [
       SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root, AbortStore.root, LocalDeletions.root,
+      LocalDeletions.seriesRoot,
     ] {
       for key in try await context.metadata.keys(prefix: "\(root)\(namespace)/") {
         try check()

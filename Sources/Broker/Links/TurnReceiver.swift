@@ -79,9 +79,13 @@ final class TurnReceiver: Sendable {
     guard let topic = try await topics.storedTopic(name) else {
       return OwedEntries(incarnation: context.configuration.incarnation)
     }
+    let createdAtMs: Int64? =
+      destination.region == topic.localCluster
+      ? try await Topic.creationTime(of: topic.name, in: context.metadata) : nil
     return try await topic.eventLoop.submit {
       var owed: OwedEntries = try topic.order.owed(to: destination)
       owed.retainsFor = topic.history.first(after: .earliest) == nil ? [] : topic.usage.regionsToAsk
+      owed.ageMs = createdAtMs.map { WallClock.nowMs() &- $0 }
       return owed
     }.get()
   }

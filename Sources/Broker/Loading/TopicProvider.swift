@@ -11,6 +11,8 @@ package final class TopicProvider: Sendable {
     var onInactive: (@Sendable (LoadedTopic) -> Void)?
   }
 
+  /// Runs before a persistent topic is loaded that may not be stored yet.
+  let beforeCreation: NIOLockedValueBox<(@Sendable (TopicName) async throws -> Void)?> = NIOLockedValueBox(nil)
   private let context: BrokerContext
   private let directory: TopicDirectory
   private let idleTopics: IdleTopics
@@ -178,6 +180,7 @@ package final class TopicProvider: Sendable {
       }
       return .nonPersistent(topic)
     }
+    if record == nil { try await beforeCreation.withLockedValue { $0 }?(name) }
     // Loading hops to the topic's loop many times, which is cheapest from that loop.
     let topic: Topic = try await withTaskExecutorPreference(loop) {
       try await context.loader.load(name, record: record, policies: effective, on: loop) {

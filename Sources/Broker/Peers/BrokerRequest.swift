@@ -26,7 +26,7 @@ package enum BrokerRequest: Codable, Sendable {
     case digests(request: DigestRequest)
     case refill(action: RefillStep.Action)
     case compact, compactionStatus
-    case sharedInternalStats
+    case sharedInternalStats, sharedLastID
     case delete(force: Bool)
     case stats(options: StatsOptions)
     case subscriptions(onlyDurable: Bool)

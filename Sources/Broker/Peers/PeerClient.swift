@@ -100,7 +100,8 @@ extension BrokerRequest.Order {
   var isSafeToRepeat: Bool {
     switch self {
     case .exists, .stats, .internalStats, .subscriptions, .subscriptionSettings, .compactionStatus, .sendingRegions,
-      .owedEntries, .divergentEntries, .voidPage, .readPosition, .verifiedCopy, .sharedInternalStats, .digests:
+      .owedEntries, .divergentEntries, .voidPage, .readPosition, .verifiedCopy, .sharedInternalStats, .sharedLastID,
+      .digests:
       return true
     case .open, .unload, .terminate, .trim, .compact, .reserve, .reserveIgnoringReplication, .release, .remove, .use,
       .relayedReports, .subscribe, .inherit, .setReplicated, .setProperties, .truncate, .removeLeaseMark:

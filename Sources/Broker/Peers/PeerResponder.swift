@@ -59,6 +59,11 @@ package struct PeerResponder: Sendable {
     case .exists: return try await broker.catalog.exists(name)
     case .terminate: return try await broker.operations.terminateTopic(name)
     case .stats(let options): return try await broker.statistics.topicStats(name, options)
+    case .sharedLastID:
+      guard let last = try await SharedIDReports(broker).ownLastID(of: name) else {
+        throw BrokerError.notReady("Topic \(name) is failing over: try again")
+      }
+      return last
     case .sharedInternalStats:
       if let stats = try await SharedIDReports(broker).internalStats(of: name) { return stats }
       return try await broker.statistics.topicInternalStats(name)

@@ -53,6 +53,24 @@ package final class ClientQueries: Sendable {
     }
   }
 
+  /// With shared IDs, applications would wait for a standby's stored positions, which no reader sees.
+  func report<Report: Decodable>(of topic: TopicName, _ wish: WritableKeyPath<LinkClientQuery, Bool>) async throws
+    -> Report?
+  {
+    guard topic.isPersistent, !topic.isSystemTopic, resolver.home(of: topic.namespace).series != nil else { return nil }
+    guard activeRegion(of: topic.namespace) != nil, let region = await confirmedActiveRegion(of: topic.namespace) else {
+      return nil
+    }
+    var query = LinkClientQuery()
+    (query.question, query.name, query[keyPath: wish]) = (.partitions, topic.description, true)
+    guard let reply = try await ask(query, of: region, in: topic.namespace) else { return nil }
+    guard reply.hasReport else {
+      throw BrokerError.notReady(
+        "The active region \(region) did not report the message IDs of \(topic): ask it directly")
+    }
+    return try PolicyJSON.decode(Report.self, from: Array(reply.report), what: "answer of \(region)")
+  }
+
   /// Clients allocate something for each partition, and a partition's name has at most six digits.
   static func partitions(in reply: LinkClientQueryReply, from region: String) throws -> Int {
     guard reply.partitions <= 1_000_000 else {

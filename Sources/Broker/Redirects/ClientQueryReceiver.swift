@@ -39,6 +39,14 @@ struct ClientQueryReceiver: Sendable {
   {
     var reply: LinkClientQueryReply = LinkClientQueryReply()
     switch query.question {
+    case .partitions where query.wantsInternalStats:
+      if let stats = try await SharedIDReports(broker).ownInternalStats(of: TopicName(query.name)) {
+        reply.report = Data(try PolicyJSON.encode(stats))
+      }
+    case .partitions where query.wantsLastID:
+      if let id = try await SharedIDReports(broker).ownLastID(of: TopicName(query.name)) {
+        reply.report = Data(try PolicyJSON.encode(id))
+      }
     case .partitions:
       // Only a partitioned topic is created by this request. The client creates any other with its own permissions.
       let automatic: Int = try await broker.resolver.autoCreation(broker.resolver.namespacePolicies(namespace))

@@ -22,6 +22,7 @@ final class BrokerContext: Sendable {
   let votes: StoredVotes
   let lineage: RegionLineage
   /// By destination.
+  let authorityReader: NIOLockedValueBox<(@Sendable () async throws -> [String])?> = NIOLockedValueBox(nil)
   let copyChecks: NIOLockedValueBox<[String: CopyCheck]> = NIOLockedValueBox([:])
   let logger: Logger
 
@@ -49,4 +50,15 @@ final class BrokerContext: Sendable {
 
   /// Whether receipts and messages may go out.
   var isSureOfItsTopics: Bool { ownership.map { $0.session != nil } ?? true }
+}
+
+extension Broker {
+  /// The CAs of client certificates, in PEM.
+  package func clientAuthorities() async throws -> [String] {
+    try await context.authorityReader.withLockedValue { $0 }?() ?? []
+  }
+
+  package func readClientAuthorities(with reader: @escaping @Sendable () async throws -> [String]) {
+    context.authorityReader.withLockedValue { $0 = reader }
+  }
 }

@@ -34,7 +34,7 @@ extension ClientSession {
     } catch {
       return send(.error(requestID, error))
     }
-    consumers[id] = .opening(isCancelled: false)
+    (consumers[id], departedConsumers[id]) = (.opening(isCancelled: false), nil)
     let sink = SessionConsumerSink(consumerID: id, topic: topicName, session: self)
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
@@ -143,6 +143,7 @@ extension ClientSession {
         self.eventLoop.execute { self.send(.success(requestID)) }
       }
     case nil:
+      departedConsumers[command.consumerID] = nil
       send(.success(command.requestID))
     }
   }
@@ -153,9 +154,28 @@ extension ClientSession {
     guard sink.isAttached else { return }
     sink.detach()
     guard case .open(let topic, _, _, let open, _) = consumers[sink.consumerID], open === sink else { return }
+    keepIfDeparting(sink.consumerID)
     consumers[sink.consumerID] = nil
     if closeForFailover(.consumer, sink.consumerID, in: topic.name.namespace) { return }
     send(.closeConsumer(sink.consumerID, goingTo: nextAddress(of: topic.name)))
+  }
+
+  private func consumerHandle(_ id: UInt64) -> ConsumerHandle? {
+    guard case .open(let topic, let name, let consumer, let sink, _) = consumers[id] else {
+      return departedConsumers[id]
+    }
+    return ConsumerHandle(topic: topic, subscription: name, consumer: consumer, sink: sink)
+  }
+
+  private func keepIfDeparting(_ id: UInt64) {
+    guard var handle = consumerHandle(id), case .persistent(let topic) = handle.topic,
+      let target = broker.resolver.home(of: topic.name.namespace).transition?.to
+    else { return }
+    handle.departure = (target, topic.eventLoop.submit { topic.log.lastConfirmed })
+    departedConsumers[id] = handle
+    eventLoop.scheduleTask(in: ConsumerHandle.lifetime) { [weak self, weak sink = handle.sink] () -> Void in
+      if self?.departedConsumers[id]?.sink === sink { self?.departedConsumers[id] = nil }
+    }
   }
 
   // MARK: Acknowledging
@@ -245,32 +265,16 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandSeek) {
     let requestID = command.requestID
-    guard case .open(let loaded, let name, let consumer, let sink, _) = consumers[command.consumerID] else {
+    guard let handle = consumerHandle(command.consumerID) else {
       return send(.error(requestID, .metadataError, "Consumer not found"))
     }
-    guard case .persistent(let topic) = loaded else {
+    guard case .persistent(let topic) = handle.topic else {
       return send(.error(requestID, .notAllowedError, "Seek not supported on non-persistent topic"))
     }
     flushOutboxes()
-    run(needing: Permission(.consume, loaded.name, subscription: name)) { [numbering = sink.ids.numbering, library] in
-      let subscription = try await topic.subscriptions.existing(name)
-      if command.hasMessageID {
-        let id = MessageIDData(command.messageID)
-        let target = try await self.broker.idResolver.requireResolved(id.position, in: topic, ids: numbering.local)
-        // A reader brings the ID when it reconnects, and gets higher ones then.
-        if subscription.isDurable, library.dropsMessagesBelowSeek, numbering.isShared,
-          await IDTranslation(topic).idsFall(
-            below: id.position, from: target.position, in: numbering, for: consumer.options)
-        {
-          throw BrokerError(
-            .notAllowed,
-            "Cannot seek to \(id.position): later messages have lower IDs, and this client would drop them. "
-              + "Seek to a time, or use a reader.")
-        }
-        try await subscription.seek(to: target.position, ackSet: target.isExact ? id.bits : nil)
-      } else {
-        try await subscription.seek(toTimeMs: Int64(clamping: command.messagePublishTime))
-      }
+    run(needing: Permission(.consume, topic.name, subscription: handle.subscription)) {
+      [numbering = handle.sink.ids.numbering, library] in
+      try await handle.seek(command, in: topic, numbering, of: library, by: self.broker)
     } then: { session, result in
       switch result {
       case .success: session.send(.success(requestID))
@@ -283,25 +287,17 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetLastMessageId) {
     let requestID = command.requestID
-    guard case .open(let loaded, let name, let consumer, let sink, _) = consumers[command.consumerID] else {
+    guard let handle = consumerHandle(command.consumerID) else {
       return send(.error(requestID, .metadataError, "Consumer not found"))
     }
-    guard case .persistent(let topic) = loaded else {
+    guard case .persistent(let topic) = handle.topic else {
       return send(.error(requestID, .notAllowedError, "GetLastMessageId not supported on non-persistent topic"))
     }
     flushOutboxes()
     broker.sessions.lastIDRequests.note(connectedLibrary(using: topic.name), in: topic.name.namespace)
-    let isShared: Bool = sink.ids.numbering.isShared
-    run(needing: Permission(.consume, loaded.name, subscription: name)) {
-      let end: Position? = isShared ? await topic.quorumEnd() : nil
-      let isCompacted: Bool = consumer.options.wantsCompacted
-      let last = try await isCompacted ? topic.compactor.lastMessageID(through: end) : topic.lastMessageID(through: end)
-      let markDelete = try await topic.onLoop { topic in
-        topic.subscriptions[name].map { isCompacted ? $0.compactedMarkDelete : $0.markDelete }
-      }
-      // Clients that start at "latest, inclusive" read the last message only if the mark-delete position is not after it.
-      // Compaction may have removed the entries in between.
-      return (last, last.entryID >= 0 ? markDelete.map { min($0, last.position) } : markDelete)
+    let (sink, isShared): (SessionConsumerSink, Bool) = (handle.sink, handle.sink.ids.numbering.isShared)
+    run(needing: Permission(.consume, topic.name, subscription: handle.subscription)) {
+      try await handle.lastID(in: topic, isShared: isShared)
     } then: { session, result in
       switch result {
       case .success((var last, let markDelete)):

@@ -53,6 +53,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   var producers: [UInt64: ProducerState] = [:]
   var policyFeeds: [UInt64: ChangeEventFeed] = [:]
   var consumers: [UInt64: ConsumerState] = [:]
+  var departedConsumers: [UInt64: ConsumerHandle] = [:]
   var failoverViews: [NamespaceName: FailoverView] = [:]
   var leaseState: LeaseHold.State = LeaseHold.State()
   var leaseHold: LeaseHold { LeaseHold(self) }
@@ -258,7 +259,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     }
     producers = [:]
     policyFeeds = [:]
-    consumers = [:]
+    (consumers, departedConsumers) = ([:], [:])
     leaseState = LeaseHold.State()
     usedTopicLists?.closeAll()
     expander = nil

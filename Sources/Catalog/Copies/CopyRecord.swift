@@ -15,12 +15,16 @@ package struct CopyRecord: Codable, Hashable, Sendable {
   package private(set) var shortfalls: [String: Shortfalls] = [:]
   /// When a refill last ended with a comparison.
   package private(set) var refilledAtMs: Int64?
+  /// When the region last noticed a restore. It stays after the repair.
+  package var restoredAtMs: Int64?
   /// Each peer reveals the same restore.
   private var lostRuns: [Int64] = []
 
   package init() {}
 
   package var isRestored: Bool { restoredInEpoch != nil }
+  /// Also true if only its bookies have lost messages that it published.
+  var hasGoneBack: Bool { isRestored || shortfalls.values.contains { $0.open.contains { $0.kind == .rolledBack } } }
   package var isInDoubt: Bool { !awaits.isEmpty || shortfalls.values.contains(where: \.hasLoss) }
 
   /// Whether the region should compare at full speed.

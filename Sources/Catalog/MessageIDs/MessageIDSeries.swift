@@ -3,6 +3,11 @@ package struct MessageIDSeries: Codable, Hashable, Sendable {
   /// How far the level of history with local IDs lies below the current epoch.
   package static let reservedEpochs: Int = 32
 
+  /// Stopping Spark is not enough, because its checkpoint has the old last ID.
+  package static let checkpointRepair: String =
+    "To keep a Spark checkpoint, stop the query first. Afterwards, delete the uncommitted file in its offsets/ directory, "
+    + "publish to each partition, and restart it."
+
   /// Tells attempts to start a series apart. Regions enrol under it before the first epoch is known.
   package let id: Int64
   /// Counted like ``NamespaceHome/epoch``.

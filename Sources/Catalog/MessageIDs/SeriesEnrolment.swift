@@ -69,6 +69,7 @@ package struct SeriesEnrolment: Codable, Hashable, Sendable {
       return .rivalActivation
     }
     if new.refill?.purpose == .refill, new.refill?.region == local { return .refill }
+    if new.copyRecord?.hasGoneBack == true, old.copyRecord?.hasGoneBack != true { return .restore }
     if new.restore != nil, new.restore?.stage != .reserving { return .restore }
     if old.replicateSubscriptions == true, new.replicateSubscriptions != true { return .unreplicatedSubscription }
     let removed: Set<String> = Set(old.replicationClusters).subtracting(new.replicationClusters)

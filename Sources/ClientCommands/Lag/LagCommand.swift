@@ -28,7 +28,10 @@ struct LagCommand: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Refresh at this interval (1s if the value is omitted).", valueName: "interval"))
   var watch: String?
 
-  @Flag(help: "Repeat the check until the overall status is OK, then exit.") var untilOk = false
+  @Flag(
+    help:
+      "Repeat the check until the overall status is OK, then exit. A lasting warning that message IDs would change is shown, but not waited for."
+  ) var untilOk = false
   @Option(
     help: ArgumentHelp(
       "With --until-ok: stop waiting after this time, and exit with the code of the current status.",
@@ -86,7 +89,8 @@ struct LagCommand: AsyncParsableCommand {
       let lag = try await source.collect(isWaiting: untilOk, awaitsBacklogs: !untilOk)
       let verdict = lag.verdict(thresholds, onlyNamespaces: namespace != nil)
       let screen = LagScreen(lag: lag, verdict: verdict, thresholds: thresholds, style: style())
-      if let interrupt, verdict != .ok, deadline.map({ ContinuousClock.now < $0 }) ?? true {
+      let isOver: Bool = endsWait(lag, thresholds)
+      if let interrupt, !isOver, deadline.map({ ContinuousClock.now < $0 }) ?? true {
         if verdict != reported { Output.note("\(Clock.timeOfDay())  waiting: \(screen.summary)\n") }
         reported = verdict
         ProgressLine.update(screen.summary)
@@ -102,7 +106,7 @@ struct LagCommand: AsyncParsableCommand {
       } else {
         Output.styled(screen.lines)
       }
-      return verdict
+      return isOver ? .ok : verdict
     }
   }
 
@@ -126,10 +130,15 @@ struct LagCommand: AsyncParsableCommand {
         print("\(Clock.timeOfDay())  \(screen.summary)")
         fflush(nil)
       }
-      if untilOk, verdict == .ok || deadline.map({ ContinuousClock.now >= $0 }) == true { break }
+      if endsWait(lag, thresholds) { return .ok }
+      if untilOk, deadline.map({ ContinuousClock.now >= $0 }) == true { break }
       await interrupt.wait(atMost: interval)
     }
     return untilOk ? verdict : .ok
+  }
+
+  private func endsWait(_ lag: MeshLag, _ thresholds: LagThresholds) -> Bool {
+    untilOk && lag.awaitable.verdict(thresholds, onlyNamespaces: namespace != nil) == .ok
   }
 
   private func waitLimit() throws -> ContinuousClock.Instant? {

@@ -1,6 +1,7 @@
 import Catalog
 import Commands
 import Inputs
+import MeshHealth
 import MeshOperations
 
 /// `meridian leave`: undoes `meridian join`.
@@ -159,7 +160,9 @@ extension [LeavePlan.Backlog] {
     }
     if contains(where: { $0.messages != 0 }) {
       print(
-        "Unreplicated messages stay in their own region, for as long as its retention or a subscription keeps them.")
+        "This abandons \(contains { $0.messages == nil } ? "at least " : "")\(Humanize.counted(compactMap(\.messages).reduce(0, &+), "message")) of backlog. "
+          + "Unreplicated messages stay in their own region, for as long as its retention or a subscription keeps them."
+      )
     }
   }
 }

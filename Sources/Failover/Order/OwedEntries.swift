@@ -42,6 +42,8 @@ package struct OwedEntries: Codable, Hashable, Sendable {
   package var orderID: Int64?
   /// The topic's destinations if it retains messages, and otherwise empty. Nil without the topic, and from 0.3.0.
   package var retainsFor: [String]?
+  /// How long ago the copy was created. Only if the region was asked about itself.
+  package var ageMs: Int64?
 
   package init(incarnation: UInt64, holdings: [Holding] = []) {
     (self.incarnation, self.holdings) = (incarnation, holdings)

@@ -109,7 +109,15 @@ package struct RefillPlan: Sendable {
     let target: String = order.region
     for origin in own.watermarks {
       guard let obstacle = senders.obstacle(to: origin, in: topic, order) else { continue }
+      // A source that got a compacted view lacks the origin's superseded last entries, and always will.
+      let mayBeSuperseded: Bool =
+        (order.isHistory(of: origin.region) || senders.isReplaced(origin))
+        && topic.sources.values.contains { $0.table != nil }
+        && !topic.sources.values.contains { $0.watermarks.contains { $0.includes(origin) } }
+      if mayBeSuperseded, options.allowsLoss { continue }
       return "--replace would lose the messages from \(origin.region) in \(topic.name): \(obstacle)"
+        + (mayBeSuperseded
+          ? ". Compaction may have removed them: if `meridian verify` finds no missing key, add --allow-loss" : "")
     }
     if let table = own.table, own.entries > 0 {
       // Each source sends its own messages, and any of them can send the rest.
@@ -158,6 +166,13 @@ package struct RefillPlan: Sendable {
       }
     }
     guard needsPreparation else { return lines }
+    warn("The last message ID will change. \(MessageIDSeries.checkpointRepair) This affects") {
+      $0.target?.showsSharedIDs == true && (replaces || lacksEarlierIncarnation($0))
+    }
+    warn("Every source has trimmed the oldest messages of these topics, so those are not restored") { topic in
+      topic.target?.isUnused != false && !topic.sources.isEmpty
+        && topic.sources.values.allSatisfy { $0.start == nil && $0.end > .earliest && $0.table == nil }
+    }
     if replaces {
       warn("\(target) stores more entries than any source, and those that no source retains will be lost") { topic in
         topic.sources.values.allSatisfy { $0.entries < topic.target?.entries ?? 0 }

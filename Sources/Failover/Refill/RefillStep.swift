@@ -136,6 +136,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package var mayHaveVoidOutput: Bool?
   /// True if it has had transactions.
   package var hasTransactions: Bool?
+  /// True if clients get shared message IDs from this copy.
+  package var showsSharedIDs: Bool?
   /// The regions that it is replicated to.
   package var destinations: [String] = []
   /// Whether the topic's own list of regions leaves out the target.

@@ -33,6 +33,8 @@ package struct MessageIDPlan: Sendable {
   package var takesEpoch: Bool
   /// Why the command cannot carry out the operator's choice.
   package var refusal: String?
+  /// In a preview, the partitions whose last ID would change; nil if they are unknown.
+  package var changingPartitions: [TopicName]?
   /// What the comparison after the drain builds on.
   var findings: SeriesFindings?
 

@@ -16,9 +16,17 @@ struct MessageIDPlanner: Sendable {
   /// Changes nothing in the regions.
   mutating func preview() async -> MessageIDPlan {
     await confirmTakeover()
-    let (plan, wantsSeries): (MessageIDPlan, Bool) = draft()
-    guard wantsSeries else { return plan }
-    return await starting(plan, id: 0) { await $0.preview() }
+    var (plan, wantsSeries): (MessageIDPlan, Bool) = draft()
+    if wantsSeries { plan = await starting(plan, id: 0) { await $0.preview() } }
+    let kept: MessageIDSeries? = plan.outlook.isKept ? plan.outlook.series : nil
+    guard plan.takesEpoch, rules.choice == .shared || survey.home.series != nil, kept?.hasLocalHistory != false else {
+      return plan
+    }
+    plan.changingPartitions = await SeriesComparison(
+      driver.namespace, target: target, home: survey.home, sites: driver.sites
+    )
+    .partitions(endingBefore: kept?.firstEpoch ?? .max, within: .seconds(options.isForced ? 1 : 10))
+    return plan
   }
 
   /// Also makes the regions ready for a series that is to start.

@@ -14,6 +14,8 @@ enum ReadinessCall: Codable, Sendable {
     let testsStorage: Bool
     /// The sender's public keys, without its CAs. Nil from 0.3.0.
     var credentials: IssuedCredentials?
+    /// Apart from those, because 0.4.0 would compare them without its own.
+    var authorities: [String]?
   }
 
   struct Answer: Codable, Sendable {

@@ -35,11 +35,14 @@ struct ReadinessInquiry: Sendable {
     let local: String = broker.policies.localCluster
     var readiness: Readiness = Readiness(namespace, to: target, in: mesh)
     readiness.add(.topics(facts), of: local)
-    let question: ReadinessCall.Question = ReadinessCall.Question(
+    var question: ReadinessCall.Question = ReadinessCall.Question(
       clients: facts.clients, grants: broker.policies.cachedPolicies(for: namespace)?.authPolicies ?? AuthPolicies(),
       regions: [local] + broker.resolver.destinations(of: namespace).sorted(), testsStorage: !isRoutine,
       credentials: facts.clients.isEmpty
         ? nil : broker.configuration.doorkeeper.offer(incarnation: broker.configuration.incarnation).credentials)
+    if facts.clients.contains(where: { $0.credential == .certificate }) {
+      question.authorities = try await broker.clientAuthorities()
+    }
     guard let answer: ReadinessCall.Answer = try await send(.inspect(question: question)) else {
       return (readiness, ["the grants and schemas of \(target), because it runs an earlier release"])
     }

@@ -62,10 +62,14 @@ struct ReadinessResponder: Sendable {
       answer.refusedClients = Array(clients.sorted().prefix(Self.mostRefusals))
       answer.missingGrants = Array(grants.sorted().prefix(Self.mostRefusals))
     }
-    if let source = question.credentials?.withinLimits() {
+    if var source = question.credentials {
       let doorkeeper: Doorkeeper = broker.configuration.doorkeeper
+      var offer: CredentialOffer = doorkeeper.offer(incarnation: broker.configuration.incarnation)
+      if let theirs = question.authorities {
+        (source.authorities, offer.credentials.authorities) = (theirs, try await broker.clientAuthorities())
+      }
       let forecast: CredentialForecast = CredentialForecast(
-        from: source, to: own.region, doorkeeper.offer(incarnation: broker.configuration.incarnation),
+        from: source.withinLimits(), to: own.region, offer,
         shared: doorkeeper.sharedCredentials(in: namespace))
       answer.refusedCredentials = Array(
         forecast.refusals(of: question.clients, access, policies).prefix(Self.mostRefusals))

@@ -6,7 +6,7 @@ struct StandbyVerdict: Sendable {
   /// Health has its own findings about links, storage, addresses and lost messages.
   private static let shown: Set<Finding.Code> = [
     .missingGrant, .unreplicatedTopic, .unreplicatedSubscription, .wouldSkip, .staleSubscription, .noTransactions,
-    .schemas, .rolledBack, .refusedCredentials, .doubt,
+    .schemas, .rolledBack, .refusedCredentials, .doubt, .clientLibrary,
   ]
   /// What only the standby's answer can show.
   private static let remote: Set<Finding.Code> = [.missingGrant, .noTransactions, .schemas, .rolledBack, .doubt]

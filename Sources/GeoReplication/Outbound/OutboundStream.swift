@@ -61,7 +61,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   private var throttle: ReplicatorThrottle?
   private var refillThrottle: RefillThrottle = RefillThrottle()
 
-  private var stall: StallWatch = StallWatch()
+  private(set) var stall: StallWatch = StallWatch()
   private var audit: ReplicationAudit = ReplicationAudit()
   /// The last failover epoch whose entries the destination accepts now.
   private var admittedEpoch: Int = .max

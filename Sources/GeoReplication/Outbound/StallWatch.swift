@@ -7,6 +7,8 @@ import EventLoops
 struct StallWatch: Sendable {
   private var lastProgress: NIODeadline = .distantPast
   private(set) var awaitsSchema: Bool = false
+  /// Whether the last check has found entries unconfirmed for far longer than storing them takes.
+  private(set) var isSilent: Bool = false
 
   mutating func progressed(now: NIODeadline) { lastProgress = now }
 
@@ -18,8 +20,10 @@ struct StallWatch: Sendable {
   mutating func check(oldestSentAt: NIODeadline?, queueProgress: NIODeadline?, timeout: TimeAmount, now: NIODeadline)
     -> String?
   {
+    isSilent = false
     guard oldestSentAt != nil || awaitsSchema else { return nil }
     lastProgress = max(lastProgress, oldestSentAt ?? lastProgress, queueProgress ?? lastProgress)
+    isSilent = !awaitsSchema && now - lastProgress >= .seconds(5)
     guard now - lastProgress >= timeout else { return nil }
     return "no progress for \(timeout.nanoseconds / 1_000_000_000) s with entries in flight; reopening the stream"
   }

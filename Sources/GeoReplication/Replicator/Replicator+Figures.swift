@@ -60,6 +60,10 @@ extension Replicator {
     {
       (sample.reason, sample.limiter, sample.isBlocked) = (reason, .connection, isFault)
     }
+    if stream?.stall.isSilent == true, sample.reason.isEmpty {
+      sample.reason = "\(link.remote) does not confirm messages; check its disks and bookies with `meridian doctor`"
+      sample.limiter = .connection
+    }
     describePause(in: &sample)
     if let stream, figures.limiter != .none { sample.bandwidthLimit = stream.bandwidthLimit }
     // A fault or a pause takes precedence.

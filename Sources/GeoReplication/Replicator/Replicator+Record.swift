@@ -12,7 +12,8 @@ import Transport
 extension Replicator {
   /// Logs and saves a gap that the state machine has found.
   func record(_ from: Position, _ through: Position, _ reason: ReplicationGap.Reason) {
-    topic.marks.note(.gap, towards: link.remote)
+    // The other region marks itself if the topic returns. It may be about to be deleted here too.
+    if reason != .deleted || state.stage.flow != nil { topic.marks.note(.gap, towards: link.remote) }
     logger.error(
       "replication gap: messages will never reach the remote region",
       metadata: ["why": "\(reason.rawValue)", "after": "\(from)", "through": "\(through)"])

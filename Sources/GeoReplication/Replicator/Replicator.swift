@@ -256,6 +256,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
           onlyExisting: keepsDeleted || state.stage.isReportingIdle,
           isCompacted: topic.compactor.isRequiredOfCopies && topic.localCounters.messages > 0,
           restored: state.remote.isNew(connection.peer?.incarnation) ? RestoredKeys.announcement(of: topic) : nil,
+          isRefilled: topic.restoredThrough != nil,
           producerID: stream.producerID, epoch: epoch, on: connection,
           onAnswer: { stream.noteAnswer(promised: $0, $1) }
         ).whenComplete { [weak self] result in

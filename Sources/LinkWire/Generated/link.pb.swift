@@ -1846,6 +1846,13 @@ public struct LinkClientQuery: Message {
   public var knownHash: String { get { _knownHash ?? "" } set { _knownHash = newValue } }
   public var hasKnownHash: Bool { _knownHash != nil }
   public mutating func clearKnownHash() { _knownHash = nil }
+  /// PARTITIONS: asks for one of these with shared message IDs instead. An earlier release sends no report.
+  public var wantsInternalStats: Bool { get { _wantsInternalStats ?? false } set { _wantsInternalStats = newValue } }
+  public var hasWantsInternalStats: Bool { _wantsInternalStats != nil }
+  public mutating func clearWantsInternalStats() { _wantsInternalStats = nil }
+  public var wantsLastID: Bool { get { _wantsLastID ?? false } set { _wantsLastID = newValue } }
+  public var hasWantsLastID: Bool { _wantsLastID != nil }
+  public mutating func clearWantsLastID() { _wantsLastID = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _question: LinkClientQuery.Question?
@@ -1856,6 +1863,8 @@ public struct LinkClientQuery: Message {
   private var _nonPersistent: Bool?
   private var _pattern: String?
   private var _knownHash: String?
+  private var _wantsInternalStats: Bool?
+  private var _wantsLastID: Bool?
 
   public var missingField: String? {
     if _question == nil { return "ClientQuery.question" }
@@ -1874,6 +1883,8 @@ public struct LinkClientQuery: Message {
       case 48: _nonPersistent = try reader.bool()
       case 58: _pattern = try reader.string("ClientQuery.pattern")
       case 66: _knownHash = try reader.string("ClientQuery.known_hash")
+      case 72: _wantsInternalStats = try reader.bool()
+      case 80: _wantsLastID = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -1882,6 +1893,8 @@ public struct LinkClientQuery: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bool(80, _wantsLastID)
+    writer.bool(72, _wantsInternalStats)
     writer.string(66, _knownHash)
     writer.string(58, _pattern)
     writer.bool(48, _nonPersistent)
@@ -1914,12 +1927,17 @@ public struct LinkClientQueryReply: Message {
   public var isUnchanged: Bool { get { _isUnchanged ?? false } set { _isUnchanged = newValue } }
   public var hasIsUnchanged: Bool { _isUnchanged != nil }
   public mutating func clearIsUnchanged() { _isUnchanged = nil }
+  /// As JSON.
+  public var report: Data { get { _report ?? Data() } set { _report = newValue } }
+  public var hasReport: Bool { _report != nil }
+  public mutating func clearReport() { _report = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _error: Data?
   private var _partitions: UInt32?
   private var _schema: Boxed<LinkSchemaRecord>?
   private var _isUnchanged: Bool?
+  private var _report: Data?
 
   public var missingField: String? {
     if let value = _schema?.value, let missing = value.missingField { return missing }
@@ -1934,6 +1952,7 @@ public struct LinkClientQueryReply: Message {
       case 26: try reader.message(&_schema)
       case 34: self.topics.append(try reader.string("ClientQueryReply.topics"))
       case 40: _isUnchanged = try reader.bool()
+      case 50: _report = try reader.bytes()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -1942,6 +1961,7 @@ public struct LinkClientQueryReply: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bytes(50, _report)
     writer.bool(40, _isUnchanged)
     for value in self.topics.reversed() { writer.string(34, value) }
     writer.message(26, _schema)

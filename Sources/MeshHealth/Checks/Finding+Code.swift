@@ -5,7 +5,7 @@ extension Finding {
     case report, truncatedReport, silentSource, linkLag, namespaceLag, link, path, linkWarning, canary, pause
     case certificate, certificateRenewal, gap, loss, relayedLoss, blockedRelay, quorumState, backlogLimit
     case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift, missingClients
-    case epochs, stalledConsumer, autoFailover, lagTarget, bottleneck, diskSpace
+    case epochs, stalledConsumer, stuckProducer, autoFailover, lagTarget, bottleneck, diskSpace
     case abandonedTransaction, refusedReplicator, backup
     /// From an old report. The certificate may have been renewed since, so it is part of no verdict.
     case lastKnownCertificate

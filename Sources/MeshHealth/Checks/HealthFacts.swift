@@ -23,6 +23,7 @@ extension Finding {
     all += StalledTopicChecks(lag: facts.lag).findings
     all += facts.lag.autoFailover.flatMap(\.findings)
     all += facts.lag.copies.flatMap(\.findings)
+    all += facts.statuses.flatMap { status in (status.stuckProducers ?? []).map { $0.finding(in: status.region) } }
     all += facts.lag.backups.map(\.finding)
     all += MessageIDChecks(lag: facts.lag, statuses: facts.statuses).findings
     all += ConfigurationChecks(statuses: facts.statuses, policies: facts.inspection?.policies ?? [:]).findings

@@ -60,7 +60,7 @@ struct NamespaceChecks {
   private var missing: [Finding] {
     let losses: [Finding] = lag.losses.map {
       Finding(
-        $0.isRelayed == true ? .relayedLoss : .loss, .warning,
+        $0.isRelayed == true || $0.isUnconfirmed == true ? .relayedLoss : .loss, .warning,
         of: .init(region: $0.origin, to: $0.missingIn, namespace: $0.namespace), $0.description, remedy: $0.remedy)
     }
     return losses

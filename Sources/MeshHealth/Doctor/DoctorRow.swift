@@ -71,6 +71,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .messageIDs: "message IDs"
     case .epochs: "failover epochs"
     case .autoFailover: "automatic failover"
+    case .stuckProducer: "stuck producer"
     case .stalledConsumer: "stalled consumer"
     case .cursor: "replication cursor"
     case .loss, .relayedLoss: "lost messages"

@@ -20,6 +20,8 @@ package struct MessageLoss: Codable, Sendable, Equatable {
   package var newestMs: Int64
   /// True if relays are expected to deliver the messages without an operator.
   package var isRelayed: Bool?
+  /// True if the difference can only be in partitions that the reports do not list. It stops no failover.
+  package var isUnconfirmed: Bool?
 
   var originID: OriginID { OriginID(region: origin, incarnation: incarnation) }
 
@@ -28,7 +30,7 @@ package struct MessageLoss: Codable, Sendable, Equatable {
     let subject =
       missingIn == origin
       ? "\(origin) was rebuilt and is missing \(amount) that it published earlier"
-      : "\(missingIn) is missing \(amount) that the failed region \(origin) published"
+      : "\(missingIn) \(isUnconfirmed == true ? "may be" : "is") missing \(amount) that the failed region \(origin) published"
     let names = topics.prefix(3).map { $0.split(separator: "/").last.map(String.init) ?? $0 }
     let list = names.joined(separator: ", ") + (topics.count > 3 ? " and \(topics.count - 3) more" : "")
     return "\(subject) in \(namespace)\(topics.isEmpty ? "" : " (\(list))"); they are still stored in \(heldBy)"
@@ -101,8 +103,28 @@ struct LossDetector {
       losses += group(
         marks(of: holding, missingIn: survivor), and: [], of: holding, missingIn: survivor.region, heldBy: holder.region
       )
+      for var loss in group(
+        [], and: unlisted(of: holding, differingIn: survivor), of: holding, missingIn: survivor.region,
+        heldBy: holder.region)
+      where !losses.contains(where: { $0.namespace == loss.namespace && $0.missingIn == loss.missingIn }) {
+        loss.isUnconfirmed = true
+        losses.append(loss)
+      }
     }
     return losses
+  }
+
+  /// The namespaces whose unlisted partitions may differ, and which the origin had not reported as replicated.
+  private func unlisted(of holding: OriginHolding, differingIn survivor: RegionStatus) -> [String] {
+    guard let theirs = survivor.holding(of: holding.origin), survivor.isComplete, theirs.isComplete, holding.isComplete,
+      theirs.state == .silent || theirs.state == .replaced,
+      let omittedMs = [holding.omittedThroughMs, theirs.omittedThroughMs].compactMap({ $0 }).max()
+    else { return [] }
+    let held: Set<String> = Set(holding.otherNamespaces + holding.marks.map(\.namespace))
+    return (survivor.contact(with: holding.origin)?.completeThroughMs ?? [:]).filter { namespace, throughMs in
+      held.contains(namespace) && omittedMs >= throughMs
+        && (holding.checksums == nil || holding.checksums?[namespace] != theirs.checksums?[namespace])
+    }.map(\.key)
   }
 
   /// The holder's watermarks that are ahead of the survivor's, in topics that the origin replicated to both.

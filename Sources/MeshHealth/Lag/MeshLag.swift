@@ -192,6 +192,13 @@ public struct MeshLag: Sendable, Equatable {
     return copy
   }
 
+  /// Without the warnings about message IDs that only a failover can end, which scripts wait to run.
+  package var awaitable: MeshLag {
+    var copy: MeshLag = self
+    copy.renumberings.removeAll { $0.reason.kind != .unconfirmed }
+    return copy
+  }
+
   /// The links that carry the selected namespace, or all links if none is selected.
   var relevantLinks: [Link] {
     guard namespace != nil else { return links }

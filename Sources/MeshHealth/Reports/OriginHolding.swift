@@ -49,6 +49,8 @@ package struct OriginHolding: Codable, Sendable, Equatable {
   package var otherNamespaces: [String] = []
   /// The newest watermark that `marks` omits; nil if it omits none.
   package var omittedThroughMs: Int64?
+  /// By namespace, a sum over all watermarks. Nil if some were not read.
+  package var checksums: [String: UInt32]?
   /// False while topics are being loaded to read their watermarks.
   package var isComplete: Bool = true
   /// The namespaces in which a refill has returned these messages to the region's current incarnation.
@@ -62,11 +64,22 @@ package struct OriginHolding: Codable, Sendable, Equatable {
     if other.state == .live || state == .silent { state = other.state }
     newestMs = max(newestMs, other.newestMs)
     marks += other.marks
+    checksums = other.checksums.flatMap { checksums?.merging($0, uniquingKeysWith: &+) }
     refilledNamespaces = refilledNamespaces ?? other.refilledNamespaces
     otherNamespaces = Set(otherNamespaces + other.otherNamespaces).sorted()
     omittedThroughMs = [omittedThroughMs, other.omittedThroughMs].compactMap { $0 }.max()
     isComplete = isComplete && other.isComplete
     keepNewestMarks(Self.maximumMarks)
+  }
+
+  /// Call it while `marks` has all watermarks of this broker.
+  package mutating func sumMarks() {
+    guard omittedThroughMs == nil else { return }
+    checksums = marks.reduce(into: [:]) { sums, mark in
+      sums[mark.namespace, default: 0] &+= "\(mark.entry):\(mark.ledger):\(mark.topic)".utf8.reduce(0x811C_9DC5) {
+        ($0 ^ UInt32($1)) &* 0x0100_0193
+      }
+    }
   }
 
   package mutating func keepNewestMarks(_ limit: Int) {

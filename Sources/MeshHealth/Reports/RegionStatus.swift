@@ -27,6 +27,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var blockedRelays: [BlockedRelay]?
   /// Nil if there are none.
   package var stalledConsumers: [StalledConsumer]?
+  package var stuckProducers: [StuckProducer]?
   package var abandonedTransactions: [AbandonedTransaction]?
   package var refusedReplicators: [ReplicatorRefusal]?
   /// True while a rebuilt region is closed to clients.
@@ -139,6 +140,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     acceptedGaps = acceptedGaps.map { [region] in Array($0.filter { $0.reporter != region }.prefix(limit)) }
     unservedCursors = Array(unservedCursors.prefix(limit))
     stalledConsumers = stalledConsumers.map { Array($0.prefix(limit)) }
+    stuckProducers = stuckProducers.map { Array($0.prefix(limit)) }
     abandonedTransactions = abandonedTransactions.map { Array($0.prefix(limit)) }
     refusedReplicators = refusedReplicators.map { Array($0.prefix(limit)) }
     for index in origins.indices { origins[index].keepNewestMarks(limit) }

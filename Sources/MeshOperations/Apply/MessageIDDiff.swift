@@ -27,7 +27,8 @@ struct MessageIDDiff {
     guard setup.choice == .shared ? !view.holders.isEmpty : home.series != nil else { return }
     plan.report(
       .warning, "the message IDs of \(name) will change now, and its clients will reconnect",
-      remedy: "First let bounded jobs finish, and stop Spark.")
+      remedy: "This includes the last ID of every partition with messages. First let bounded jobs finish. "
+        + MessageIDSeries.checkpointRepair)
   }
 
   /// That is no drift: starting another series renumbers, so an operator chooses the moment.

@@ -162,7 +162,8 @@ struct AutoFailoverCourse: Sendable {
     guard choice == .shared || survey.home.series != nil else { return }
     add(
       .warning, "message IDs will change now, and clients will reconnect",
-      remedy: "First let bounded jobs finish, and stop Spark.")
+      remedy: "This includes the last ID of every partition with messages. First let bounded jobs finish. "
+        + MessageIDSeries.checkpointRepair)
   }
 
   private mutating func turnOn(

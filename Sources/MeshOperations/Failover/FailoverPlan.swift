@@ -116,7 +116,8 @@ package struct FailoverPlan: Encodable, Sendable {
       application: application, group: mesh.group)
     let checks: [PlanCheck] =
       await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
-    let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection).findings
+    let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection, changing: ids.changingPartitions)
+      .findings
     findings = (situation.findings + checks.flatMap(\.findings) + renumbering).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
   }

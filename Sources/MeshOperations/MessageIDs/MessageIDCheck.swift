@@ -6,8 +6,22 @@ import MeshHealth
 struct MessageIDCheck {
   let report: MessageIDReport
   let plan: FailoverInspection
+  /// Nil if they are unknown.
+  let changing: [TopicName]?
 
-  var findings: [Finding] { [renumbering, subscriptions].compactMap { $0 } }
+  var findings: [Finding] { [renumbering, lastIDs, subscriptions].compactMap { $0 } }
+
+  private var lastIDs: Finding? {
+    guard report.takesEpoch, report.choice == .shared || plan.survey.home.series != nil,
+      report.changes || report.hasLocalHistory, changing != []
+    else { return nil }
+    let prevention: String =
+      report.changes ? "" : "To prevent that, first publish to each, and let the applications read it. "
+    return plan.finding(
+      .messageIDs, .warning,
+      "the last message ID of \(changing == nil ? "partitions that could not be listed" : "these partitions") \(report.changes ? "will" : "can") change",
+      items: (changing ?? []).map(\.description), remedy: prevention + MessageIDSeries.checkpointRepair)
+  }
 
   private var renumbering: Finding? {
     guard report.changes else {
@@ -19,12 +33,12 @@ struct MessageIDCheck {
     var (text, remedy): (String, String) = ("message IDs will change\(report.cause)", report.remedy ?? "")
     if report.choice == .local, hasSeries {
       text = "message IDs will change now and in every later failover, because they will no longer be shared"
-      remedy = "First let bounded jobs finish, and stop Spark."
+      remedy = "First let bounded jobs finish."
     } else if report.choice == .local {
       text = "message IDs will change, as in every failover with local IDs"
       remedy = "If applications store IDs, as Flink and Spark do, choose --message-ids shared for later failovers."
     } else if report.isShared {
-      remedy = "First let bounded jobs finish, and stop Spark. Later failovers keep the new IDs."
+      remedy = "First let bounded jobs finish. Later failovers keep the new IDs."
     } else if report.reason?.kind == .unconfirmed {
       remedy += " If you cannot wait, run a planned failover with --message-ids shared afterwards."
     }

@@ -38,20 +38,28 @@ package struct MessageIDReport: Encodable, Sendable, Equatable {
     guard let series = outlook.series, let last = series.lastEpoch else { return [] }
     return [
       "  Messages from before epoch \(series.firstEpoch) keep local IDs, which change at every failover. "
-        + "The other IDs are kept through epoch \(last)."
+        + "The other IDs are stable through epoch \(last)."
     ]
   }
 
   /// A change is among the plan's findings instead.
   package var planLines: [String] {
     guard isShared else { return [] }
-    return [changes ? "Message IDs will be shared from this failover on." : "Message IDs will be kept."] + historyLines
+    return [
+      changes
+        ? "Message IDs will be shared from this failover on."
+        : hasLocalHistory ? "Older message IDs will change." : "Message IDs will be kept."
+    ] + historyLines
   }
 
   var resultLines: [String] {
     guard choice == .shared else { return [] }
     guard let remedy else {
-      return [changes ? "Message IDs have changed, and are now shared." : "Message IDs were kept."] + historyLines
+      return [
+        changes
+          ? "Message IDs have changed, and are now shared."
+          : hasLocalHistory ? "Older message IDs have changed." : "Message IDs were kept."
+      ] + historyLines
     }
     let event: String = changes ? "message IDs have changed" : "the next failover can change message IDs"
     return ["Warning: \(event)\(cause).", "  \(remedy)"]

@@ -14,4 +14,6 @@ public enum ReplicatorStreamProperty {
   package static let compacted: String = "meridian.compacted"
   /// The sender's own entries of a compacted topic that a refill has returned, and that the stream will not carry.
   package static let restored: String = "meridian.restored"
+  /// The sender's log holds its own earlier entries at new positions.
+  package static let refilled: String = "meridian.refilled"
 }

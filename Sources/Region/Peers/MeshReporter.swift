@@ -210,6 +210,7 @@ package final class MeshReporter: MeshReporting {
       (try? TopicName($0.topic)).flatMap(broker.policies.restoreOrder) == nil
     }
     status.stalledConsumers = StalledConsumer.longest(of: surveys.flatMap { $0.stalledConsumers ?? [] })
+    status.stuckProducers = StuckProducer.first(of: surveys.flatMap { $0.stuckProducers ?? [] })
     status.abandonedTransactions = AbandonedTransaction.listed(surveys.flatMap { $0.abandonedTransactions ?? [] })
     status.refusedReplicators = ReplicatorRefusal.listed(surveys.flatMap { $0.refusedReplicators ?? [] })
     status.addSafeguards(of: surveys)

@@ -50,7 +50,8 @@ struct TopicDigest: Sendable {
   mutating func add(_ inventory: TopicInventory) {
     let isNotable: Bool =
       !inventory.copies.isEmpty || inventory.quorum != nil || !inventory.relays.isEmpty
-      || !inventory.inboundGaps.isEmpty || !inventory.stalledConsumers.isEmpty || !inventory.unservedCursors.isEmpty
+      || !inventory.inboundGaps.isEmpty || !inventory.stalledConsumers.isEmpty || !inventory.stuckProducers.isEmpty
+      || !inventory.unservedCursors.isEmpty
       || !inventory.inheritedTransactions.isEmpty
     if isNotable { notable.append(inventory) }
     func count(in sums: inout Sums) {

@@ -26,6 +26,7 @@ final class TopicSurvey: Sendable {
     var blockedRelays: [BlockedRelay]?
     var inboundGaps: [InboundGaps]?
     var stalledConsumers: [StalledConsumer]?
+    var stuckProducers: [StuckProducer]?
     var abandonedTransactions: [AbandonedTransaction]?
     var refusedReplicators: [ReplicatorRefusal]?
     var clients: [String: ClientCount]?
@@ -116,6 +117,7 @@ final class TopicSurvey: Sendable {
     result.inboundGaps = InboundGaps.uniting(
       loaded.notable.flatMap(\.inboundGaps) + broker.inventory.idleInboundGaps + broker.deleter.localDeletions.gaps)
     result.stalledConsumers = StalledConsumer.longest(of: loaded.notable.flatMap(\.stalledConsumers))
+    result.stuckProducers = StuckProducer.first(of: loaded.notable.flatMap(\.stuckProducers))
     result.abandonedTransactions = abandonment.withLockedValue {
       $0.abandoned(among: loaded.notable.flatMap(\.inheritedTransactions), now: start)
     }
@@ -205,6 +207,7 @@ final class TopicSurvey: Sendable {
       }
       holding.marks.append(mark)
     }
+    holding.sumMarks()
     holding.keepNewestMarks(OriginHolding.maximumMarks)
     return holding
   }

@@ -149,6 +149,9 @@ struct BrokerRole: Sendable {
     let issued: OwnCredentials = OwnCredentials(
       configuration, tls: tls, incarnation: replication.incarnation, doorkeeper: doorkeeper, peerTrust: peerTrust,
       metadata: metadata)
+    broker.readClientAuthorities { [weak issued] in
+      try await issued?.offer(publishes: false).credentials.authorities ?? []
+    }
     let revoker: TokenRevoker = try await TokenRevoker(
       core, named: name, guests: guests, metadata: metadata, in: parts, on: group.next(), logger: logger)
     sources.revocations = revoker

@@ -15,6 +15,8 @@ struct RejectionHistory: Sendable {
     var resends: Bool = false
     var loggedAtMs: [String: Int64] = [:]
     var lastMs: Int64 = 0
+    /// When `firstEntry` was first and last rejected, and why.
+    var retries: (firstMs: Int64, lastMs: Int64, reason: String)?
   }
 
   static let maximumProducers: Int = 256
@@ -23,6 +25,16 @@ struct RejectionHistory: Sendable {
   private static let maximumReasons: Int = 16
 
   private var records: [Name: Record] = [:]
+
+  /// The producers that have resent one entry for longer than the default send timeout, and have not stopped.
+  func stuck(nowMs: Int64) -> [(producer: String, reason: String)] {
+    records.compactMap { name, record in
+      guard let retries = record.retries, retries.lastMs - retries.firstMs > 35_000,
+        abs(nowMs - retries.lastMs) < Self.quietMs
+      else { return nil }
+      return (name.text, retries.reason)
+    }
+  }
 
   /// Records a rejection.
   /// - Parameters:
@@ -35,6 +47,9 @@ struct RejectionHistory: Sendable {
     let known = records.removeValue(forKey: Name(producer))
     var record = known ?? Record(attachment: attachment, firstEntry: entry)
     let isRetry = known?.firstEntry == entry
+    if known == nil || record.attachment != attachment {
+      record.retries = (isRetry ? record.retries?.firstMs ?? nowMs : nowMs, nowMs, String(reason.prefix(200)))
+    }
     if record.attachment != attachment {
       record.resends = record.resends || isRetry
       (record.attachment, record.firstEntry) = (attachment, entry)

@@ -16,7 +16,7 @@ struct TopicAdmission {
   @Boxed private var producers: ProducerAdmission
   private var nextProducerID: ProducerAdmission.ID = 1
   private var subscribeThrottle: SubscribeThrottle = SubscribeThrottle()
-  private var rejections: RejectionHistory = RejectionHistory()
+  private(set) var rejections: RejectionHistory = RejectionHistory()
 
   init(_ policies: EffectivePolicies, topicEpoch: Int64?) {
     _producers = Self.unused.box(

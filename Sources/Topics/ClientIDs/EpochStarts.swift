@@ -22,6 +22,9 @@ struct EpochStarts: Equatable, Sendable {
   /// The last epoch in which this region has published; 0 for none.
   var ownEpoch: UInt32 { rows.first { $0.origin == local }?.start.epoch ?? 0 }
 
+  /// The last epoch in which any region has published; nil for none.
+  var lastEpoch: UInt32? { rows.map(\.start.epoch).max() }
+
   /// The origin's last start at or before a position in its log.
   func last(of origin: OriginKey, atOrBefore position: Position) -> EpochStart? {
     rows.filter { $0.origin == origin && $0.start.previous < position }.map(\.start)

@@ -97,17 +97,28 @@ package struct MessageNumbering: Sendable {
     return shown(stored) == id ? stored : nil
   }
 
-  /// Where the IDs at or above `id` begin, if inherited entries are shown in its ledger. Other IDs need a translation.
+  /// Where the IDs at or above `id` begin, if inherited entries show where its ledger belongs. Other IDs need a translation.
   package func start(at id: Position) -> (position: Position, isExact: Bool)? {
     guard isShared, id <= local.shown(inherited) else { return nil }
     let first: Int = firstRun { $0.id.ledgerID >= id.ledgerID }
-    guard first < runs.count, runs[first].id.ledgerID == id.ledgerID else { return historyStart(at: id) }
+    guard first < runs.count, runs[first].id.ledgerID == id.ledgerID else {
+      guard first > 0, Self.isSameIssue(runs[first - 1].id, id) else { return historyStart(at: id) }
+      // Nothing of this ledger has arrived, but the messages that its region published before it in the epoch have.
+      return (first < runs.count ? runs[first].first : inherited.successor, false)
+    }
     // A ledger can span two epochs. A reader with raised IDs then knows its earlier entries at this level too.
     if max(0, id.entryID) < runs[first].id.entryID, first > 0 || history != nil { return nil }
     let next: Int = firstRun { $0.lastID >= id }
     guard next < runs.count else { return (inherited.successor, false) }
     let run: Run = runs[next]
     return id < run.id ? (run.first, false) : (run.first.moved(by: id.entryID - run.id.entryID), true)
+  }
+
+  /// Whether one region has issued both IDs at one level.
+  private static func isSameIssue(_ one: Position, _ other: Position) -> Bool {
+    ClientMessageIDs.range(of: one) == ClientMessageIDs.range(of: other)
+      && one.ledgerID - ClientMessageIDs.stored(one).ledgerID == other.ledgerID
+        - ClientMessageIDs.stored(other).ledgerID
   }
 
   private func historyStart(at id: Position) -> (position: Position, isExact: Bool)? {

@@ -32,6 +32,10 @@ extension StalledConsumer {
     guard let home = topic.fence?.home, home.region != nil else {
       return !topic.policies.plan.remoteClusters.isEmpty || !topic.watermarks.isEmpty
     }
+    // Without voters, a region that does not answer may have begun a later epoch.
+    if !topic.lease.terms.needsLease, topic.replicators.all.contains(where: { $0.progress?.reason.isEmpty == false }) {
+      return true
+    }
     let mayBeRaised: Bool = epoch != home.epoch || home.previous == nil && home.takeover != nil
     return mayBeRaised || home.epochsLeft == 0 || home.epoch >= NamespaceHome.epochsPerCycle
   }

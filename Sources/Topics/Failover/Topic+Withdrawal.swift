@@ -31,10 +31,26 @@ extension Topic {
     case .wait: return true
     case .withdraw(let start):
       guard start < writer.position, state != .closed else { return false }
+      guard let wasRestored = wasWinnerRestored(fence) else { return true }
+      guard !wasRestored else { return false }
       withdraw(after: start, fence)
       quorum.forgetUnsettled(through: writer.position)
       return true
     }
+  }
+
+  /// Its watermark would then be below messages that got a receipt. Nil until it has answered.
+  private func wasWinnerRestored(_ fence: TopicFence) -> Bool? {
+    let home: NamespaceHome = fence.home
+    guard let inquiry = restoreInquiry, let winner = home.region else { return false }
+    if let check = fence.winnerCheck, check.epoch == home.epoch { return check.wasRestored }
+    fence.winnerCheck = (home.epoch, nil)
+    Task(on: eventLoop) {
+      // After a failure, the next review asks again.
+      let answer: Bool? = try? await inquiry.wasRestored(winner, in: name.namespace, sinceMs: home.sinceMs)
+      fence.winnerCheck = answer.map { (home.epoch, $0) }
+    }
+    return nil
   }
 
   private func withdraw(after start: Position, _ fence: TopicFence) {

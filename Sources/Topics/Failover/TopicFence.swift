@@ -15,6 +15,8 @@ final class TopicFence: @unchecked Sendable {
   /// The last collection that has brought messages out of order.
   private var lateCollection: Int64?
   var isSavingWithdrawal: Bool = false
+  /// Whether the winner of that epoch was restored since; nil while it is being asked.
+  var winnerCheck: (epoch: Int, wasRestored: Bool?)?
   private var entering: Task<Void, any Error>?
   /// The regions whose entries are rejected: while they are held, and until their cut is durable.
   private var rejected: [String] = []

@@ -28,6 +28,8 @@ extension TopicTally {
     (published, received) = (counters.localMessages, counters.nextIndex &- counters.localMessages)
     destinations = policies.plan.remoteClusters.sorted()
     mayHaveVoidMessages = log.hasTransactions && EpochTrail.lastUndrainedEpoch(of: home, policies.common.epochTrail) > 0
+    // An epoch may have added only records or aborted messages.
+    if !log.hasTransactions { lastEpoch = EpochStarts(local: local, properties: progress).lastEpoch.map { Int($0) } }
     for (key, mark) in origins where mark > .none {
       let watermark = Position(ledgerID: mark.ledgerID, entryID: mark.entryID)
       watermarks[Origin(key)] = watermark

@@ -87,7 +87,7 @@ package struct ProducerRegistry: Sendable {
         throw error
       }
     }
-    if grant.producer.hasUnsavedGap {
+    if grant.producer.hasUnsavedRecord {
       do { try await topic.progressCursor.flush() } catch {
         try await removeProducer(grant.producer)
         throw BrokerError(.persistence, "Failed to save a gap record: \(error)")

@@ -136,8 +136,8 @@ package final class TopicProducer: @unchecked Sendable {
   let work: StorageQueue.Work
   /// The watermark that a stream was opened at.
   var resume: OriginPosition = .none
-  /// Whether attaching it has recorded a gap, which must be durable before its first entry.
-  var hasUnsavedGap: Bool = false
+  /// Whether attaching it has recorded a gap or a refill, which must be durable before its first entry.
+  var hasUnsavedRecord: Bool = false
   /// Set when the producer was removed or must not store anything more: what it still sends is dropped.
   package private(set) var isClosed = false
   private var isMute = false

@@ -12,14 +12,23 @@ extension Topic {
 
   /// With shared message IDs and a synchronous quorum, the last position that clients may be given as the end of the topic.
   /// A reader would wait forever for a later one if this region were lost. Nil if there is no such limit.
-  package func quorumEnd() async -> Position? {
+  package func quorumEnd() async throws -> Position? {
     guard let quorum = await perform({ $0.fence?.home.series == nil ? nil : $0.quorum }) else { return nil }
-    // The end would otherwise move backwards when the topic changes brokers.
+    // The last owner may have sent receipts for entries that are still to be judged.
     let deadline: NIODeadline = .now() + .seconds(3)
     while await eventLoop.perform({ quorum.isInheriting }), .now() < deadline, !Task.isCancelled {
       await pauseUnlessCancelled(for: .milliseconds(20))
     }
-    return await eventLoop.perform { quorum.safeEnd }
+    return try await inTask { topic in
+      guard let safe = quorum.safeEnd else { return nil }
+      let end: Position = max(safe, topic.progressCursor.properties[.quorumShownLedger, .quorumShownEntry] ?? .earliest)
+      guard end > quorum.savedEnd else { return end }
+      // Clients store the answer, so it must not fall after a crash.
+      topic.progressCursor.properties[.quorumShownLedger, .quorumShownEntry] = end
+      try await topic.progressCursor.flush()
+      quorum.savedEnd = max(quorum.savedEnd, end)
+      return end
+    }
   }
 
   /// Saves that the quorum is in force before the first message, which the next owner would otherwise take for an old

@@ -36,6 +36,8 @@ final class TopicQuorum: @unchecked Sendable {
   private var isSaving: Bool = false
   private var isReading: Bool = false
   private var isEnded: Bool = false
+  /// The highest ``safeEnd`` that is known to be durable.
+  var savedEnd: Position = .earliest
 
   init(_ quorum: ReplicationQuorum, of topic: Topic) {
     self.topic = topic

@@ -74,6 +74,7 @@ extension Topic {
     if transactions.isUsed {
       (copy.hasTransactions, copy.mayHaveVoidOutput) = (true, lastUndrainedEpoch > 0 ? true : nil)
     }
+    if let home = fence?.home, home.series != nil, home.region == localCluster { copy.showsSharedIDs = true }
     copy.localMessages = writer.pushedCounters.localMessages
     copy.destinations = sharedPolicies.value.plan.remoteClusters.sorted()
     for (origin, last) in watermarks.sorted(by: { $0.key.description < $1.key.description }) {
@@ -144,7 +145,9 @@ extension Topic {
       }
       var answer: RefillAnswer = RefillAnswer(
         isDone: topic.writer.pushedCounters.localMessages == topic.localCounters.messages)
-      if topic.transactions.hasLocalUndecided { (answer.isDone, answer.problem) = (false, "a transaction is open") }
+      if let id = topic.transactions.firstLocalUndecided {
+        (answer.isDone, answer.problem) = (false, "transaction \(id) is open")
+      }
       for region in regions where topic.localCounters.messages > 0 {
         // A copy that has gone back in time opens no stream, and needs none if the region had confirmed all of it.
         let replicator = topic.runningReplicators[region] as? any DrainableReplicator

@@ -186,7 +186,7 @@ package struct SubscriptionSync: Sendable {
   }
 
   /// Returns when a region has applied and saved every acknowledgement made so far. Throws ``BrokerError`` after ten seconds.
-  func flush(to region: String) async throws {
+  package func flush(to region: String) async throws {
     try await topic.inTask { topic in
       guard let host = state.host, reportRegions.contains(region) else { return }
       for (_, replica) in host.replicas { replica.reporter.requestSave(in: region) }

@@ -45,7 +45,13 @@ package struct InboundStreams: Sendable {
         try requireFinalWatermark(of: key)
       }
       if !producer.isRelay, let restored = producer.spec.metadata[ReplicatorStreamProperty.restored] {
-        producer.hasUnsavedGap = RestoredKeys.noteMissing(restored, from: key.region, in: topic)
+        producer.hasUnsavedRecord = RestoredKeys.noteMissing(restored, from: key.region, in: topic)
+      }
+      // This copy may have missed that refill, or be younger.
+      if !producer.isRelay, producer.spec.metadata[ReplicatorStreamProperty.refilled] != nil,
+        topic.epochStarts.noteRefill(of: key)
+      {
+        producer.hasUnsavedRecord = true
       }
       producer.resume = topic.writer.origins.watermark(key)
       grant.resume = topic.writer.origins.stamp(key)
@@ -171,7 +177,7 @@ package struct InboundStreams: Sendable {
     try requireRelay(producer, of: origin)
     if let gap = try topic.relay?.relayOpened(producer.spec.sendingRegion ?? "", of: origin) {
       topic.noteGaps([gap], from: origin.region)
-      producer.hasUnsavedGap = true
+      producer.hasUnsavedRecord = true
     }
     if let old = relayStream(of: origin) { topic.producers.disconnect(old) }
     topic.inboundState.turns.relayOpened(of: origin, beside: stream(of: origin)?.id)

@@ -35,6 +35,7 @@ package struct TopicInventory: Sendable {
   package var quorum: ReplicationQuorumStats?
   package var relays: [RelayStats] = []
   package var stalledConsumers: [StalledConsumer] = []
+  package var stuckProducers: [StuckProducer] = []
   /// They count as abandoned once they stop changing.
   package var inheritedTransactions: [AbandonedTransaction] = []
 }
@@ -75,6 +76,12 @@ extension Topic {
     inventory.quorum = quorumStats
     inventory.relays = relayStats
     inventory.stalledConsumers = StalledConsumer.all(in: self)
+    // A rejected replica shows as a blocked link.
+    inventory.stuckProducers = admission.rejections.stuck(nowMs: WallClock.nowMs()).filter {
+      !$0.producer.hasPrefix(Self.replicatorPrefix)
+    }.map {
+      StuckProducer(topic: name.description, producer: $0.producer, reason: $0.reason)
+    }
     inventory.inheritedTransactions = inheritedTransactions
     let durable = subscriptions.values.count { $0.isDurable }
     for region in sharedPolicies.value.plan.remoteClusters where durable > 0 {

@@ -30,10 +30,10 @@ package struct TopicTransactions: Sendable {
   /// Whether the topic must stay loaded.
   var hasWork: Bool { hasUndecided || topic.transactionDesk.map { $0.buffer.hasWork || !$0.orders.isEmpty } == true }
 
-  /// Whether this region's clients have a transaction open here.
-  var hasLocalUndecided: Bool {
-    guard let desk: TransactionDesk = topic.transactionDesk else { return false }
-    return desk.buffer.open.contains { $1.origin == nil || desk.gate.isResumed($0, in: epoch) }
+  /// A transaction that this region's clients have open here.
+  var firstLocalUndecided: TransactionID? {
+    guard let desk: TransactionDesk = topic.transactionDesk else { return nil }
+    return desk.buffer.open.filter { $1.origin == nil || desk.gate.isResumed($0, in: epoch) }.keys.min()
   }
 
   /// The undecided transactions, by ID.

@@ -55,8 +55,11 @@ package struct TopicUsage: Sendable {
   /// When the topic was last used; nil while it has clients. On the topic's loop.
   package var idleSinceMs: Int64? {
     guard topic.state == .open, !hasClients else { return nil }
+    // The clock may have been set back.
+    let (nowMs, publishMs): (Int64, Int64) = (WallClock.nowMs(), topic.writer.lastPublishMs)
+    state.lastUseMs = min(state.lastUseMs, nowMs)
     // The closing of another region's stream must not restart the wait.
-    return max(min(state.lastUseMs, state.dormancy.sinceMs ?? .max), topic.writer.lastPublishMs)
+    return max(min(state.lastUseMs, state.dormancy.sinceMs ?? .max), publishMs > nowMs ? 0 : publishMs)
   }
 
   var hasClients: Bool {

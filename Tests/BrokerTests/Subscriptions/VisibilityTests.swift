@@ -253,7 +253,7 @@ import Testing
         await #expect(throws: BrokerError.self) { try await messages.message(at: hidden, of: name) }
         #expect(try await browser.entry(at: hidden) == nil)
       }
-      let digested = try await topic.entries(after: .earliest, maxEntries: 5, maxBytes: .max)
+      let digested = try await VerifiedTopic(topic).entries(after: .earliest, maxEntries: 5, maxBytes: .max)
       #expect(digested.map { RecordingSink.text($0.payload) } == ["", "a", "b", ""])
       // The quota cannot be met, and eviction ends nevertheless.
       try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)

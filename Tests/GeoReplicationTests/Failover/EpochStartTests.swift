@@ -137,6 +137,17 @@ import TopicLog
     }
   }
 
+  @Test func aCopyThatIsYoungerThanTheRefillSkipsNothingEither() async throws {
+    try await GeoMesh.with(["us-eu"]) { mesh in
+      let (us, eu) = try await begin(mesh)
+      for region in ["us", "eu"] { try await mesh.refill(region, topic: us.name, replaces: true) }
+      let id = try await us.entries()[1].position
+      try await mesh.kill("us")
+      try await mesh.restart("eu")
+      #expect(try await read(from: id, in: eu) == ["us-0", "us-1"])
+    }
+  }
+
   @Test func aLateMessageIsNotSkippedUnlessItIsWithdrawn() async throws {
     try await GeoMesh.with(["us-eu"]) { mesh in
       let (us, eu) = try await begin(mesh)

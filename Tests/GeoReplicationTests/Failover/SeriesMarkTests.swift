@@ -249,7 +249,9 @@ import TopicLog
     try await with { mesh, _ in
       let topic = try await mesh["eu"].broker.topics.existingTopic(name)
       switch reason {
-      case .deletion: try await mesh["eu"].broker.deleter.deleteTopic(name, force: true)
+      case .deletion:
+        try await mesh["eu"].broker.deleter.deleteTopic(name, force: true)
+        try await mesh["eu"].broker.topics.open(name)
       case .truncation: try await topic.maintenance.truncate()
       case .refill: try await mesh.refill("eu", topic: name, replaces: true)
       case .gap:

@@ -1,6 +1,7 @@
 import Catalog
 import TestSupport
 import Testing
+import TopicLog
 
 @testable import Failover
 
@@ -36,5 +37,28 @@ import Testing
     #expect(try losesKeys(replacing: copy(), from: copy(hasLoss: true)))
     #expect(try !losesKeys(replacing: copy(hasLoss: true), from: copy()))
     #expect(try !losesKeys(replacing: copy(hasLoss: true), from: copy(hasLoss: true)))
+  }
+
+  @Test(arguments: [false, true]) func aLostOriginsSupersededEntryCanBeGivenUp(allowsLoss: Bool) throws {
+    var (copies, options) = (RefillPlan.Copies(try GeoPair.topic("t")), RefillPlan.Options())
+    (copies.target, copies.sources["eu"], options.replaces, options.allowsLoss) = (copy(), copy(), true, allowsLoss)
+    copies.target?.watermarks = [.init(region: "eu", incarnation: 1, position: .init(ledgerID: 1, entryID: 9))]
+    copies.sources["eu"]?.watermarks = [.init(region: "eu", incarnation: 1, position: .init(ledgerID: 1, entryID: 8))]
+    let order = RefillOrder(id: 1, region: "us", sources: ["eu"], topic: copies.name.description)
+    let plan = RefillPlan(
+      order, [copies], target: RefillState(incarnation: 1), RefillSenders(incarnations: ["eu": "2"]), options)
+    #expect(plan.refusal?.hasSuffix("add --allow-loss") == (allowsLoss ? nil : true))
+  }
+
+  @Test func aPlanNamesTheTopicsThatEverySourceHasTrimmed() throws {
+    var (copies, source) = (RefillPlan.Copies(try GeoPair.topic("t")), RefillTopic())
+    source.end = .init(ledgerID: 1, entryID: 9)
+    for start in [nil, source.end] {
+      source.start = start
+      copies.sources["eu"] = source
+      let order = RefillOrder(id: 1, region: "us", sources: ["eu"], topic: nil)
+      let plan = RefillPlan(order, [copies], target: RefillState(incarnation: 1), RefillSenders(), RefillPlan.Options())
+      #expect(plan.warnings.contains { $0.contains("has trimmed") } == (start == nil))
+    }
   }
 }

@@ -41,6 +41,20 @@ import Testing
     #expect(found(eu, survivor("ap", Fixture.holding(.silent, entry: 9))).isEmpty)
   }
 
+  @Test func aDifferenceInAnUnlistedPartitionIsReported() {
+    func status(_ name: String, entry: Int64, completeThroughMs: Int64) -> RegionStatus {
+      var holding = Fixture.holding(.silent, entry: entry)
+      let topic = holding.marks[0].topic
+      holding.marks += (0..<200).map { .init(topic: "\(topic)\($0)", ledger: 1, entry: 1, storedAtMs: 200_000) }
+      holding.sumMarks()
+      holding.keepNewestMarks(OriginHolding.maximumMarks)
+      return survivor(name, holding, completeThroughMs: completeThroughMs)
+    }
+    let eu = status("eu", entry: 9, completeThroughMs: 300_000)
+    #expect(found(eu, status("ap", entry: 4, completeThroughMs: 104_500)) == ["ap lacks some of eu"])
+    #expect(found(eu, status("ap", entry: 9, completeThroughMs: 104_500)).isEmpty)
+  }
+
   @Test func ordinaryLagAndRestrictedMessagesAreNoLoss() {
     let (eu, behind) = (survivor("eu", Fixture.holding(.silent, entry: 9)), Fixture.holding(.silent, entry: 4))
     #expect(found(eu, survivor("ap", behind)) == ["ap lacks some of eu"])

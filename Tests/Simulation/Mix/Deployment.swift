@@ -11,6 +11,8 @@ final class Deployment: @unchecked Sendable {
   var members: [String]
   /// The record with the highest epoch that any region has stored.
   private(set) var home = NamespaceHome()
+  /// The last epoch that began with a takeover which may have lost messages.
+  private(set) var lossyEpoch: Int = 0
   /// Is called when a new epoch begins.
   var onEpoch: () -> Void = {}
   private var disturbances: Int = 0
@@ -27,6 +29,7 @@ final class Deployment: @unchecked Sendable {
       guard isNewEpoch else { return }
       stage.note(
         "HOME is \(home.region ?? "all") in epoch \(home.epoch)\(home.takeover == nil ? "" : ", by a takeover")")
+      if let takeover = home.takeover, takeover.losslessIn == nil { lossyEpoch = home.epoch }
       calmSince = stage.now
       onEpoch()
     }

@@ -29,6 +29,22 @@ package struct SeriesComparison: Sendable {
     return await findings { [hasty] in try await withTimeout(Self.previewTime) { try await hasty.compare().findings } }
   }
 
+  /// The target's partitions whose last message may be from before `epoch`; nil if they could not be listed in time.
+  func partitions(endingBefore epoch: Int, within limit: TimeAmount) async -> [TopicName]? {
+    let own = SeriesRegions(
+      namespace: regions.namespace, epoch: regions.epoch, sites: regions.sites.filter { $0.key == target },
+      retries: false)
+    return try? await withTimeout(limit) {
+      var found: [TopicName] = []
+      for batch in try await own.batches() {
+        found += try await own.copies(of: batch).filter {
+          $0.all.contains { $0.end > $0.trimmedThrough && $0.lastEpoch ?? 0 < epoch }
+        }.map(\.topic)
+      }
+      return found
+    }
+  }
+
   /// Call it before clients are stopped. It may read whole topics.
   package func prepare(attempt: Int64) async -> SeriesFindings {
     await findings {

@@ -45,6 +45,8 @@ package struct TopicTally: Codable, Hashable, Sendable {
   package var subscriptions: [Subscription] = []
   /// The highest epoch in their message IDs.
   package var level: Int = 0
+  /// The last message was published in this epoch or later; nil if that is not known.
+  package var lastEpoch: Int?
 
   package init(of origin: Origin) { self.origin = origin }
 

@@ -17,12 +17,14 @@ final class TopicReader: @unchecked Sendable {
   private let client: LibraryClient
   private let judge: Judge
   private let sites: Deployment
+  private let storedEnd: StoredEnd
   private var storedID: MessageID?
   /// The last cumulative acknowledgement. The libraries silently drop messages at or below it.
   private var floor: MessageID = .earliest
 
   init(_ topic: TopicName, _ client: LibraryClient, _ judge: Judge, _ sites: Deployment) {
     (self.topic, self.client, self.judge, self.sites) = (topic, client, judge, sites)
+    storedEnd = StoredEnd(of: topic, judge, sites)
   }
 
   var hasStoredID: Bool { storedID != nil }
@@ -100,7 +102,12 @@ final class TopicReader: @unchecked Sendable {
         if let start { (request.durable, request.startMessageID) = (false, start.data.proto) }
         _ = try await link.connection.ask(.init(request), link.id)
         defer { link.closeConsumer() }
-        return try await body(receive(on: link, expecting: expecting), link)
+        // A reader that continues after an ID may get raised ones.
+        let last: MessageID? =
+          isCompacted || start ?? .earliest != .earliest ? nil : try await storedEnd.renew(on: link)
+        let deliveries: [Delivery] = try await receive(on: link, expecting: expecting)
+        if let last, start != nil { storedEnd.check(last, among: deliveries.map(\.id)) }
+        return try await body(deliveries, link)
       } catch {
         client.stage.note("a client failed to read \(topic.localName): \(error)")
         guard client.stage.now < end else { throw Violation("\(topic.localName) cannot be read: \(error)") }
