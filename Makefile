@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build quick-build demo test test-all test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build quick-build demo test test-all test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-audit bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -134,6 +134,10 @@ bench-overload: build ## Measure CPU and memory with TLS and authentication, up 
 bench-failover: build ## Measure how long Java and Python clients pause in an automatic failover (FAILOVER=--help lists the options)
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/auto_failover.py $(FAILOVER)
+
+bench-audit: build ## Measure the CPU, metadata reads and memory of the audit of copies (AUDIT=--help lists the options)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/audit.py $(AUDIT)
 
 bench-link: build ## Measure link compression, drain times and the replicated message rate (LINK=--help lists the options)
 	@MERIDIAN_BIN=$(MERIDIAN) Benchmarks/link.py $(LINK)
