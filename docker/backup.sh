@@ -88,7 +88,7 @@ metadata_command() { # arguments...
   esac
 }
 
-load_metadata() { with_etcd 'cat >dump; metadata restore --to "$1" dump' "$1"; }
+load_metadata() { with_etcd 'cat >dump; metadata restore --to "$@" dump' "$@"; } # URL, options...
 
 # The path of a configuration file that the settings select; empty for the default file.
 configuration_file() { # variable
@@ -154,12 +154,27 @@ restore_keys() {
   fi
 }
 
-restore_metadata() {
+start_etcd_alone() {
   local host
   issue_secrets "$region"
   distribute_secrets
   has_data etcd || for host in $(hosts); do on "$host" with_keys rm -f /cluster/formed </dev/null; done
   start_kind "$region" etcd
+}
+
+# The restored keys also verify revoked tokens, so the revocations must be stored before a port opens.
+restore_revocations() {
+  grep -q '/revoked-tokens"' "$staging/metadata.dump" || return 0
+  start_etcd_alone
+  if ! load_metadata "$ETCD_URL" --revocations-only <"$staging/metadata.dump"; then
+    stop_site
+    fail "$region: failed to restore the token revocations. Repeat this command, or revoke the tokens again after \`$0 up --closed\`"
+  fi
+  stop_site
+}
+
+restore_metadata() {
+  start_etcd_alone
   if ! load_metadata "$ETCD_URL" <"$staging/metadata.dump"; then
     stop_site
     fail "$region: failed to restore the metadata. To discard what etcd has, run \`docker volume rm $(project "$region")_etcd-{1,2,3}\`"
@@ -199,6 +214,7 @@ restore() { # file, [--metadata]
     echo "$region: run \`$0 up\`. If the metadata is lost too, first repeat this command with --metadata."
   else
     save START_CLOSED true
+    restore_revocations
     echo "$region: run \`$0 up --closed\`. The refill then restores the namespaces and their messages from the other sites."
   fi
 }

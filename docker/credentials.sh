@@ -58,28 +58,45 @@ print_rotation_steps() { # action, keys...
 }
 
 is_monitor_token() { # option, value
+  local items
+  items=$(tr -s ',[:space:]' '\n' <<<"$2")
   [ -n "$(monitor_token)" ] && case $1 in
-    --role) [ "$2" = monitor ] ;;
+    --role) grep -qx monitor <<<"$items" ;;
     --token-file) [[ $2 == *"$(monitor_token)"* ]] ;;
-    --id) monitor_token | run_cli "$region" tokens show 2>/dev/null | grep -F "\"$2\"" >/dev/null ;;
+    --id) monitor_token | run_cli "$region" tokens show 2>/dev/null | grep -F "\"${items//$'\n'/$'"\n"'}\"" >/dev/null ;;
   esac
 }
 
-revoke_tokens() { # option, value, [options of `meridian tokens revoke`]
-  local value subject
-  if [[ ${1:-} == --*=* ]]; then set -- "${1%%=*}" "${1#*=}" "${@:2}"; fi
-  [[ ${1:-} =~ ^--(id|token-file|role)$ && -n ${2:-} ]] || usage_error "revoke expects --id ID, --token-file FILE or --role ROLE"
-  value=$2 subject=("$1=$2")
-  case $1 in
-    # The file can be the superuser's token, which is replaced below.
-    --token-file) subject=(--token-file=-) && value=$(cat -- "$2") || fail "cannot read $2" ;;
-    # A token's time has whole seconds. The site's new tokens must be the first of theirs.
-    --role) if [[ "${*:3}" != *--issued-before* ]]; then sleep 1 && subject+=(--issued-before="$(date -u +%FT%TZ)"); fi ;;
-  esac
+revoke_tokens() { # options of `meridian tokens revoke`
+  local text tokens="" roles="" ids="" options=() expected="revoke expects --id ID, --token-file FILE or --role ROLE"
+  while [ $# -gt 0 ]; do
+    case $1 in --id=* | --role=* | --token-file=* | -f=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" ;; esac
+    case $1 in
+      --id | --role | --token-file | -f) [ -n "${2:-}" ] || usage_error "$expected" ;;
+      *) options+=("$1") && shift && continue ;;
+    esac
+    case $1 in
+      --id) ids+=$2, options+=("$1=$2") ;;
+      --role) roles+=$2, options+=("$1=$2") ;;
+      *)
+        # The file can be the superuser's token, which is replaced below.
+        text=$(cat -- "$2") || fail "cannot read $2"
+        [[ $text == *[![:space:]]* ]] || fail "$2 contains no token"
+        tokens+=$text$'\n'
+        ;;
+    esac
+    shift 2
+  done
+  [ -n "$tokens$roles$ids" ] || usage_error "$expected"
+  [ -z "$tokens" ] || options+=(--token-file=-)
+  # A token's time has whole seconds. The site's new tokens must be the first of theirs.
+  if [[ -n $roles && ${options[*]} != *--issued-before* ]]; then sleep 1 && options+=(--issued-before="$(date -u +%FT%TZ)"); fi
   survey_hosts
   issue_secrets "$region"
-  if is_monitor_token "$1" "$value"; then share_metrics 365d; fi
+  if is_monitor_token --role "$roles" || is_monitor_token --token-file "$tokens" || { [ -n "$ids" ] && is_monitor_token --id "$ids"; }; then
+    share_metrics 365d
+  fi
   export_credentials
   share_site
-  printf '%s\n' "$value" | run_cli "$region" tokens revoke "${subject[@]}" "${@:3}"
+  printf %s "$tokens" | run_cli "$region" tokens revoke "${options[@]}"
 }

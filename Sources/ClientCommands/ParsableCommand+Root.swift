@@ -19,7 +19,7 @@ extension ParsableCommand {
       if let damaged = arguments.first(where: { $0.unicodeScalars.contains("\u{FFFD}") }) {
         throw ValidationError("`\(damaged)` is not valid UTF-8; use a UTF-8 terminal or file")
       }
-      var command = try parseAsRoot(completing(Array(arguments)))
+      var command = try parseAsRoot(completing(Array(arguments))) { Output.note("Warning: \($0)\n") }
       do {
         defer { ProgressLine.end() }
         if var command = command as? any AsyncParsableCommand {

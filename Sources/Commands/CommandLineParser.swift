@@ -2,6 +2,7 @@
 struct CommandLineParser {
   /// From the first command to the one that is meant.
   private(set) var path: [Verb]
+  private(set) var warnings: [String] = []
 
   init(root: Verb) {
     path = [root]
@@ -67,7 +68,7 @@ struct CommandLineParser {
     }
   }
 
-  private func fill(_ verb: Verb, _ words: [String]) throws -> any ParsableCommand {
+  private mutating func fill(_ verb: Verb, _ words: [String]) throws -> any ParsableCommand {
     var command = verb.make()
     let declarations = Declarations(of: command)
     let definitions = declarations.arguments
@@ -89,6 +90,12 @@ struct CommandLineParser {
     }
     if let option = matches.unknown.first { throw failure(.parsing(.unknown(option))) }
     guard matches.unexpected.isEmpty else { throw failure(.parsing(.unexpected(matches.unexpected))) }
+    for (index, definition) in definitions.enumerated() where definition.kind == .option && !definition.isRepeating {
+      let count: Int = matches.found.filter { $0.argument == index }.count
+      guard count > 1, let name = definition.preferredName?.text else { continue }
+      // The values can be secrets.
+      warnings.append("\(name) was specified \(count) times; only the last value is used")
+    }
     return command
   }
 }

@@ -3,10 +3,15 @@ import Glibc
 extension ParsableCommand {
   /// Reads a command line whose first command is this one.
   /// - Parameter arguments: the words behind the name of the program; `nil` takes those of the process.
+  /// - Parameter warn: called for each option whose earlier values are ignored.
   /// - Returns: the command that is meant, with its arguments.
-  public static func parseAsRoot(_ arguments: [String]? = nil) throws -> any ParsableCommand {
+  public static func parseAsRoot(_ arguments: [String]? = nil, warn: (String) -> Void = { _ in }) throws
+    -> any ParsableCommand
+  {
     var parser = CommandLineParser(root: Verb(Self.self))
-    return try parser.parse(arguments ?? Array(CommandLine.arguments.dropFirst()))
+    let command: any ParsableCommand = try parser.parse(arguments ?? Array(CommandLine.arguments.dropFirst()))
+    for warning in parser.warnings { warn(warning) }
+    return command
   }
 
   /// The exit code that goes with an error.

@@ -77,6 +77,52 @@ import Testing
     #expect(await !accepts(guest))
   }
 
+  @Test mutating func anIssueTimeInTheFutureCountsAsOld() async throws {
+    let nowMs = WallClock.nowMs()
+    let (ahead, inMs) = try (
+      token("shop", ["iat": .integer(nowMs / 1000 + 600)]), token("shop", ["iat": .integer(nowMs)])
+    )
+    doorkeeper.use(revocations: try list(.role("shop", issuedBeforeMs: nowMs, kept: [])), of: "us")
+    for text in [ahead, inMs] { #expect(await !accepts(text)) }
+    #expect(try await accepts(token("other", ["iat": .integer(nowMs)])))
+    settings.tokens.leewaySeconds = 700
+    try doorkeeper.use(Authenticator(settings))
+    #expect(await accepts(ahead))
+  }
+
+  @Test(arguments: ["12345", "-1", "0.50", "123456789012345678901234567890"])
+  func aNumericIDIsRevoked(id: String) async throws {
+    let claims = try #require(JSONFields(json: Array("{\"jti\":\(id)}".utf8)))
+    doorkeeper.use(revocations: try list(.token(id: id, expiresAtMs: nil)), of: "us")
+    #expect(try await !accepts(token("shop", claims)))
+    #expect(try await accepts(token("shop", ["jti": .integer(7)])))
+  }
+
+  @Test func oneRoundOfCopiesMakesRegionsWithACommonSignerAgree() {
+    let kept = TokenIdentity(id: "k", role: "r", issuedAtMs: 1)
+    let choices: [[Revocation]] = [
+      [], [.token(id: "k", expiresAtMs: nil)], [.token(id: "expired", expiresAtMs: 1)],
+      [.role("r", issuedBeforeMs: 5, kept: [kept])], [.role("r", issuedBeforeMs: 3, kept: [])],
+    ]
+    let signers: [[String]] = [["a"], ["a", "b"], ["b"], ["c"]]
+    for first in choices {
+      for second in choices {
+        var regions = signers.indices.map { RegionRevocations(region: "\($0)", clockMs: 1 << 40) }
+        for index in signers.indices { regions[index].signers = signers[index] }
+        (regions[0].revocations, regions[2].revocations) = (first, second)
+        for missing in MissingRevocations.find(among: regions) {
+          #expect(missing.region != "3" && !missing.sources.isEmpty && !missing.entries.contains(choices[2][0]))
+          regions[Int(missing.region)!].revocations += missing.entries
+        }
+        #expect(MissingRevocations.find(among: regions).isEmpty)
+        let isRevoked = RevocationList(merging: first + second).revokes(kept)
+        for region in regions.prefix(3) {
+          #expect(RevocationList(merging: region.revocations).revokes(kept) == isRevoked)
+        }
+      }
+    }
+  }
+
   @Test func aSharedRevocationOutlastsStaleAnswersAndARebuild() async throws {
     var (revoking, rebuilt) = (issued, issued)
     (revoking.revokedTokens, rebuilt.incarnation) = (try list(.role("shop", issuedBeforeMs: 1, kept: [])), "2")

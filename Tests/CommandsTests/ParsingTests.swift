@@ -16,6 +16,12 @@ import Testing
     }
   }
 
+  @Test func onlyAnOptionThatLosesValuesGetsAWarning() throws {
+    var warnings: [String] = []
+    _ = try Tool.parseAsRoot(["copy", "a", "--count=1", "-c", "2", "-p", "x", "-p", "y", "-ff"]) { warnings.append($0) }
+    #expect(warnings == ["--count was specified 2 times; only the last value is used"])
+  }
+
   @Test func takesDefaultsWhereNothingIsGiven() throws {
     let copy = try copy("x")
     #expect(copy.source == "x")

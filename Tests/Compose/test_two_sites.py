@@ -140,6 +140,7 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
 
     sites.run("us", "meridian backup create-key ../backup.key; docker/site.sh backup-key ../backup.key")
     with Shops(sites.workstation, "acme/orders", setup, token, rate=10) as shops:
+        sites.run("workstation", "meridian tokens revoke --id leaked --context us", codes=(0, 2))
         sites.follow("Back up a Compose site", BACKUP)
         assert (sites.workstation / "us.backup").stat().st_mode & 0o077 == 0
         sites.run("us", "docker/site.sh meridian metadata dump us.dump; grep -q acme/orders us.dump")
@@ -159,6 +160,7 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
         shops.check()
 
         assert "closed to clients" in sites.follow(r"1\.", REBUILD)
+        assert "leaked" in sites.run("workstation", "meridian tokens revocations --context us")
         with pytest.raises(ConnectionRefusedError):
             socket.create_connection((sites.addresses["us"], 6651), 30)
         shops.check()

@@ -131,7 +131,7 @@ def test_the_regions_own_tokens_must_be_replaced_first(cluster, role, reason):
 
 
 def test_mistakes_are_refused(cluster):
-    assert "exactly one" in cluster.tokens("revoke", "--id=a", "--role=b", code=64)
+    assert "specify --id" in cluster.tokens("revoke", code=64)
     assert "--token-file" in cluster.tokens("revoke", "--id", cluster.operator.read_text(), code=1)
     assert "ahead" in cluster.tokens("revoke", "--role=b", "--issued-before=2999-01-01T00:00:00Z", code=1)
     assert "has not revoked" in cluster.tokens("unrevoke", "--role=b", code=1)

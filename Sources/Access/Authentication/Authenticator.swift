@@ -125,7 +125,7 @@ package struct Authenticator: Sendable {
         (role, endMs, guest) = (client.role, [endMs, client.endMs].compactMap { $0 }.min(), client.guest)
         principal.credential = client.credential
       } else if let proof = who.originalProof {
-        try revoked.list.check(proof, role: role)
+        try revoked.list.check(proof, role: role, leewaySeconds: settings.leewaySeconds)
       }
       guard !settings.proxies.has(role) else {
         throw InputError("a proxy cannot act on behalf of the proxy role \(role)")
@@ -165,7 +165,7 @@ package struct Authenticator: Sendable {
     let proven: Proven = try await verify(proof, certificate, guests)
     // Another region's role of the same name has tokens of its own.
     let isIssuedHere: Bool = proven.guest == nil || proven.guest?.region == revoked.region
-    try revoked.list.check(proof, role: isIssuedHere ? proven.role : nil)
+    try revoked.list.check(proof, role: isIssuedHere ? proven.role : nil, leewaySeconds: settings.leewaySeconds)
     return proven
   }
 

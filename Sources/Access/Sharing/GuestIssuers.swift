@@ -108,7 +108,7 @@ package struct GuestIssuers: Sendable {
       (rules.roleClaim, rules.audienceClaim) = (issuer.credentials.roleClaim, issuer.credentials.audienceClaim)
       (rules.audiences, rules.leewaySeconds) = (issuer.credentials.audiences, leewaySeconds)
       let (role, endMs): (String, Int64?) = try rules.checkClaims(of: token, nowMs: nowMs)
-      try revocations[issuer.region]?.check(proof, role: role)
+      try revocations[issuer.region]?.check(proof, role: role, leewaySeconds: leewaySeconds)
       return try issuer.match(role, endMs: endMs)
     }
   }

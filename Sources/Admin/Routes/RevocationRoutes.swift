@@ -40,6 +40,7 @@ struct RevocationRoutes {
     let revocation: Revocation = try request.json(Revocation.self, "revocation")
     let waitMs: Int = min(max(try request.queryNumber("waitMs") ?? 0, 0), Self.longestWaitMs)
     let isDryRun: Bool = try request.flag("dryRun")
+    let storesOnly: Bool = try request.flag("storeOnly")
     let proof: Proof = Proof(field: request.headers["Authorization"])
     if try !request.flag("allowOwn"), let own = services.initialConfiguration.doorkeeper.settings.identity(of: proof),
       revocation.applies(to: own)
@@ -52,7 +53,8 @@ struct RevocationRoutes {
     try await authority.add(revocation, isDryRun: isDryRun)
     guard !isDryRun else { return .noContent }
     let deadline: NIODeadline = .now() + .milliseconds(Int64(waitMs))
-    var response: AdminResponse = try .json(await authority.enforcement(of: revocation, until: deadline))
+    var response: AdminResponse = .noContent
+    if !storesOnly { response = try .json(await authority.enforcement(of: revocation, until: deadline)) }
     response.audited = "revoked \(revocation)"
     return response
   }

@@ -15,9 +15,11 @@ package enum Revocation: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
+  package static func isValid(id: String) -> Bool { id.utf8.count <= 256 && !id.contains(where: \.isWhitespace) }
+
   package func applies(to token: TokenIdentity) -> Bool {
     switch self {
-    case .token(let id, _): Name(id) == Name(token.id) || Name(id) == token.jti.map(Name.init)
+    case .token(let id, _): Name(id) == Name(token.id) || token.hasJTI(id)
     case .role(let role, _, _): Name(role) == token.role.map(Name.init) && !spares(token)
     }
   }

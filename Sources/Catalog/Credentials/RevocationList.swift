@@ -2,6 +2,8 @@
 package struct RevocationList: Codable, Hashable, Sendable {
   /// As JSON. The list must fit into ``IssuedCredentials``, together with the region's keys and CAs.
   package static let maximumBytes: Int = 48 << 10
+  /// How long an entry outlives its token, because other brokers have other clocks.
+  package static let marginMs: Int64 = 86_400_000
   /// Single tokens cannot use up the space that the revocation of a role needs.
   private static let bytesForRoles: Int = 8 << 10
 
@@ -10,6 +12,8 @@ package struct RevocationList: Codable, Hashable, Sendable {
   package private(set) var entries: [Revocation] = []
 
   package init() {}
+
+  package init(merging revocations: [Revocation]) { for revocation in revocations { insert(revocation) } }
 
   package func revokes(_ token: TokenIdentity) -> Bool { entries.contains { $0.applies(to: token) } }
 

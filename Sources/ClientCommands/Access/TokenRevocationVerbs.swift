@@ -12,12 +12,16 @@ extension TokensCommand {
 
   struct Revoke: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-      commandName: "revoke", abstract: "Revoke one token, or all existing tokens of a role, and end their connections.",
+      commandName: "revoke",
+      abstract: "Revoke single tokens, or all existing tokens of a role, and end their connections.",
       discussion: """
         Run it in the region that issued the token: the current context, unless you
         specify regions. Regions that share credentials fetch the revocation over their
         links. A region with the same key needs a context. A token that a running broker
         uses cannot be revoked; replace it first.
+
+        You can repeat and combine --id, --token-file and --role. An id or role can
+        contain commas, so a,b revokes a, b and "a,b".
 
         The exit code is 0 if all regions confirm, 1 if nothing was changed, and 2 if a
         region, broker or bookie may still accept the token.
@@ -25,10 +29,11 @@ extension TokensCommand {
         Example: meridian tokens revoke --role shop --keep new-shop.token
         """)
 
-    @Option(help: "The token's jti claim, or the id that `meridian tokens show` prints.") var id: String?
-    @Option(name: [.customShort("f"), .long], help: "File containing the token, or - for standard input.")
-    var tokenFile: PathArgument?
-    @Option(help: "Revoke the existing tokens of this role, including all without an iat claim.") var role: String?
+    @Option(help: "The token's jti claim, or the id that `meridian tokens show` prints.") var id: [String] = []
+    @Option(name: [.customShort("f"), .long], help: "File with one token per line, or - for standard input.")
+    var tokenFile: [PathArgument] = []
+    @Option(help: "Revoke the existing tokens of this role, including all without an iat claim.") var role: [String] =
+      []
     @Option(help: ArgumentHelp("With --role: a token that stays valid. Repeat for each token.", valueName: "file"))
     var keep: [PathArgument] = []
     @Option(
@@ -44,7 +49,7 @@ extension TokensCommand {
 
     func run() async throws {
       let operation: RevokeOperation = try RevokeOperation(
-        subject(), in: mesh.regionSet(),
+        subjects(), in: mesh.regionSet(),
         choosesAll: mesh.isExplicit || Arguments.environment("MERIDIAN_CONTEXT") != nil,
         allowsOwn: allowOwn, wait: wait?.amount ?? .seconds(15))
       ProgressLine.begin("Waiting for the brokers", json: json)
@@ -54,31 +59,50 @@ extension TokensCommand {
       if !outcome.complete { throw ExitCode(2) }
     }
 
-    private func subject() throws -> RevokeOperation.Subject {
-      guard role != nil || keep.isEmpty && issuedBefore == nil else {
+    private func subjects() throws -> [RevokeOperation.Subject] {
+      guard !role.isEmpty || keep.isEmpty && issuedBefore == nil else {
         throw ValidationError("--keep and --issued-before require --role")
       }
-      guard id != "", role != "" else { throw ValidationError("--\(id == "" ? "id" : "role") is empty") }
-      switch (id, tokenFile, role) {
-      case (let id?, nil, nil): return .id(id)
-      case (nil, let file?, nil): return .token(try read(file))
-      case (nil, nil, let role?): return .role(role, issuedBeforeMs: issuedBefore?.ms, kept: try keep.map(read))
-      default: throw ValidationError("specify exactly one of --id, --token-file and --role")
+      let kept: [Token] = try keep.flatMap(read)
+      var all: [RevokeOperation.Subject] = []
+      for value in role {
+        for name in try items(of: value, "--role") + [value] {
+          all.append(.role(name, issuedBeforeMs: issuedBefore?.ms, kept: kept))
+        }
       }
+      for value in id {
+        for name in try items(of: value, "--id") { all.append(.id(name)) }
+        if Revocation.isValid(id: value) { all.append(.id(value)) }
+      }
+      for token in try tokenFile.flatMap(read) { all.append(.token(token)) }
+      guard !all.isEmpty else { throw ValidationError("specify --id, --token-file or --role") }
+      return all
+    }
+
+    private func items(of value: String, _ option: String) throws -> [String] {
+      let items: [String] = value.split(whereSeparator: \.isNewline).flatMap { ListText.read(String($0)) }
+      guard !items.isEmpty else { throw ValidationError("\(option) is empty") }
+      return items
     }
 
     private func report(_ outcome: RevokeOperation.Outcome) {
       for row in outcome.regions {
         print("\(row.region): \(row.state == .notEnforced ? "not enforced" : row.state.rawValue) (\(row.detail))")
       }
-      var (what, again): (String, String) = ("\(outcome.revocation)", "")
-      if case .role(_, let beforeMs, let kept) = outcome.revocation {
-        what += " issued before \(time(beforeMs))" + (kept.isEmpty ? "" : ", except \(kept.count) kept")
-        again = " with --issued-before \(time(beforeMs))"
-      }
-      guard !outcome.complete else { return print("Revoked \(what).") }
       let names: String = outcome.regions.filter { !$0.state.isSafe }.map(\.region).joined(separator: ", ")
-      print(["Incomplete: \(names) may still accept \(what).", "Correct that, and repeat the command\(again)."])
+      var again: String = ""
+      for revocation in outcome.revocations {
+        var what: String = "\(revocation)"
+        if case .role(_, let beforeMs, let kept) = revocation {
+          what += " issued before \(time(beforeMs))" + (kept.isEmpty ? "" : ", except \(kept.count) kept")
+          again = " with --issued-before \(time(beforeMs))"
+        }
+        print(outcome.complete ? "Revoked \(what)." : "Incomplete: \(names) may still accept \(what).")
+      }
+      guard outcome.complete else { return print("Correct that, and repeat the command\(again).") }
+      guard !role.isEmpty, issuedBefore == nil else { return }
+      Output.note(
+        "If the issuer's clock is ahead, its latest tokens count as new; revoke those with --token-file or --id.\n")
     }
   }
 
@@ -125,8 +149,16 @@ extension TokensCommand {
 
   private static func time(_ ms: Int64) -> String { ISO8601.string(ms: ms)?.replacing(".000Z", with: "Z") ?? "never" }
 
-  private static func read(_ file: PathArgument) throws -> Token {
-    let text: String = file.path == "-" ? readLine() ?? "" : try TextFile.read(file.path)
-    do { return try Token(String(text.trimmed)) } catch { throw error.at(file.path) }
+  private static func read(_ file: PathArgument) throws -> [Token] {
+    var text: String = file.path == "-" ? "" : try TextFile.read(file.path)
+    while file.path == "-", let line = readLine(strippingNewline: false) { text += line }
+    let source: String = file.path == "-" ? "standard input" : file.path
+    let lines: [Substring] = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    var tokens: [Token] = []
+    for (index, line) in lines.enumerated() where !line.trimmed.isEmpty {
+      do { tokens.append(try Token(String(line.trimmed))) } catch { throw error.at("\(source), line \(index + 1)") }
+    }
+    guard !tokens.isEmpty else { throw InputError("\(source) contains no token") }
+    return tokens
   }
 }

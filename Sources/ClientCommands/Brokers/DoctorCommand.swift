@@ -6,7 +6,7 @@ struct DoctorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "doctor", abstract: "Check a mesh for faults and suggest fixes.",
     discussion: """
-      Checks members, etcd, \
+      Checks members, etcd, token revocations, \
       addresses, clocks, versions, certificates, storage, object stores, bundle owners, ledger replicas, links, \
       canaries, gaps, quorums, backlog limits, replication cursors and lost messages. Pauses, policy drift, one-sided \
       replication and a destination without retention are notices. A check that could not run is listed too. \

@@ -20,7 +20,7 @@ extension Finding {
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic
-    case members, etcd
+    case members, etcd, revocations
 
     // Before a failover.
     case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary, transactionQuorum

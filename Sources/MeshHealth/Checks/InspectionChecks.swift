@@ -29,7 +29,7 @@ struct InspectionChecks {
         versions.formUnion(members.versions)
       }
     }
-    all += unchecked
+    all += RevocationChecks(answers: facts.revocations).findings + unchecked
     guard !versions.isEmpty else { return all }
     return all + [
       Finding(

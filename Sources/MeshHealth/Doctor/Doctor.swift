@@ -39,6 +39,14 @@ package struct Doctor: Sendable {
     var facts: InspectionFacts = InspectionFacts()
     for (region, result) in zip(asked, seen) { facts.regions[region.name] = result }
     await readPolicies(of: PolicyDrift.find(in: view.currentStatuses), in: asked, into: &facts)
+    await readRevocations(in: asked, into: &facts)
+    // Witnesses accept tokens too.
+    let peers: [String] = facts.revocations.values.flatMap { (try? $0.get())?.peers ?? [] }
+    var witnesses: [(name: String, index: Int)] = []
+    for name in Set(peers).subtracting(view.members.map(\.region.name)).sorted() {
+      if let index = mesh.regions.firstIndex(where: { $0.name == name }) { witnesses.append((name, index)) }
+    }
+    await readRevocations(in: witnesses, into: &facts)
     return DoctorRow.all(in: HealthFacts(view, nowMs: WallClock.nowMs(), inspection: facts), isStrict: isStrict)
   }
 
@@ -66,6 +74,13 @@ package struct Doctor: Sendable {
           "/meridian/v1/transactions", query: ["olderThanSeconds": "\(TransactionChecks.heldBackSeconds)"])
       },
       members: InspectionFacts.ask { try await client.get("/meridian/v1/members") })
+  }
+
+  private func readRevocations(in regions: [(name: String, index: Int)], into facts: inout InspectionFacts) async {
+    let answers: [Result<RegionRevocations, InspectionFacts.Failure>] = await regions.concurrentMap { region in
+      await InspectionFacts.ask { try await mesh.client(region.index).get("/meridian/v1/revocations") }
+    }
+    for (region, answer) in zip(regions, answers) { facts.revocations[region.name] = answer }
   }
 
   private func readPolicies(

@@ -48,7 +48,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
   private static func name(of finding: Finding) -> String? {
     let to: String = finding.subject.to ?? ""
     return switch finding.code {
-    case .region, .clock, .storage, .settings, .owners, .copies, .versions, .retention, .members, .etcd:
+    case .region, .clock, .storage, .settings, .owners, .copies, .versions, .retention, .members, .etcd, .revocations:
       finding.code.rawValue
     case .link, .path, .canary: "\(finding.code.rawValue) to \(to)"
     case .gap: "gaps to \(to)"

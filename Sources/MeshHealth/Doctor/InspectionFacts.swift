@@ -1,4 +1,5 @@
 import AdminClient
+import Catalog
 import Members
 import Statistics
 
@@ -44,6 +45,8 @@ struct InspectionFacts: Sendable {
   var policies: [String: [String: [String: String]]] = [:]
   /// Why policies could not be read, by region.
   var unreadPolicies: [String: Failure] = [:]
+  /// By region or witness.
+  var revocations: [String: Result<RegionRevocations, Failure>] = [:]
 
   static func ask<Value>(_ question: () async throws -> Value) async -> Result<Value, Failure> {
     do { return .success(try await question()) } catch {

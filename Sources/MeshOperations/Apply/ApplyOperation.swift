@@ -31,6 +31,12 @@ package struct ApplyOperation: MeshOperation {
     if prunes, !plan.prunes { plan.report(.notice, "nothing is removed until all regions answer and are open") }
     try MeshDiff(spec: spec, regions: regions).addSteps(to: &plan)
     guard joins, !plan.refused.includesMesh else { return plan }
+    do {
+      let answering: [RegionClient] = members.clients.filter { regions[$0.name] != nil }
+      for change in try await RevocationCopies.changes(among: answering) { plan.add(.links, change) }
+    } catch {
+      plan.report(.critical, "token revocations cannot be copied", items: (error as? MeshError)?.lines ?? ["\(error)"])
+    }
     let links: [MeshSpec.Link] = spec.links.filter { regions[$0.one] != nil && regions[$0.other] != nil }
     let surveys: [Result<LinkSurvey, any Error>] = await links.results { link in
       try await LinkSurvey(

@@ -15,15 +15,19 @@ package struct RevokeOperation: MeshOperation {
   }
 
   package struct Plan: OperationPlan {
-    let revocation: Revocation
+    let revocations: [Revocation]
     let survey: RevocationSurvey
 
-    package var steps: [String] { survey.targets(of: revocation).map { "revoke \(revocation) in \($0.name)" } }
+    package var steps: [String] {
+      revocations.flatMap { revocation in survey.targets(of: revocation).map { "revoke \(revocation) in \($0.name)" } }
+    }
     package var findings: [Finding] { [] }
   }
 
   package struct Outcome: Encodable, Sendable {
-    package let revocation: Revocation
+    /// The last of `revocations`, for scripts that revoke one subject.
+    let revocation: Revocation?
+    package let revocations: [Revocation]
     package let regions: [RevocationEnforcement]
     package let complete: Bool
   }
@@ -31,8 +35,9 @@ package struct RevokeOperation: MeshOperation {
   private typealias Region = RevocationSurvey.Region
 
   private static let longestSkewMs: Int64 = 60_000
+  private static let concurrentRequests: Int = 16
 
-  private let subject: Subject
+  private let subjects: [Subject]
   private let regions: RegionSet
   private let choosesAll: Bool
   private let allowsOwn: Bool
@@ -41,46 +46,87 @@ package struct RevokeOperation: MeshOperation {
   /// - Parameters:
   ///   - choosesAll: whether the operator has specified each of the selected regions.
   ///   - wait: for brokers to reload their own tokens, and again for the confirmations.
-  package init(_ subject: Subject, in regions: RegionSet, choosesAll: Bool, allowsOwn: Bool, wait: TimeAmount) {
-    (self.subject, self.regions, self.choosesAll) = (subject, regions, choosesAll)
+  package init(_ subjects: [Subject], in regions: RegionSet, choosesAll: Bool, allowsOwn: Bool, wait: TimeAmount) {
+    (self.subjects, self.regions, self.choosesAll) = (subjects, regions, choosesAll)
     (self.allowsOwn, self.wait) = (allowsOwn, wait)
   }
 
   package func plan() async throws -> Plan {
     let survey: RevocationSurvey = try await RevocationSurvey(regions, choosesAll: choosesAll)
-    let revocation: Revocation = try await revocation(survey)
+    // `iat` counts whole seconds, on this machine's clock or the region's.
+    let nowMs: Int64 = survey.regions.filter(\.isChosen).map(\.listing.clockMs).reduce(WallClock.nowMs(), max)
+    var named: [Revocation] = []
+    for subject in subjects { named.append(try await revocation(of: subject, nowMs: nowMs)) }
+    let revocations: [Revocation] = RevocationList(merging: named).entries
     let deadline: NIODeadline = .now() + wait
-    for region in survey.targets(of: revocation) { try await rehearse(revocation, in: region, until: deadline) }
-    return Plan(revocation: revocation, survey: survey)
+    for entry in revocations {
+      for region in survey.targets(of: entry) { try await rehearse(entry, in: region, until: deadline) }
+    }
+    return Plan(revocations: revocations, survey: survey)
   }
 
   package func run(_ plan: Plan, progress: @escaping @Sendable (Never) -> Void) async throws -> Outcome {
-    let (targets, deadline): ([Region], NIODeadline) = (plan.survey.targets(of: plan.revocation), .now() + wait)
-    let answers: [[RevocationEnforcement]] = await targets.concurrentMap {
-      await store(plan.revocation, in: $0, among: targets, until: deadline)
+    let batches: [[Revocation]] = await storeAhead(plan)
+    let deadline: NIODeadline = .now() + wait
+    var found: [RevocationEnforcement] = []
+    for batch in batches {
+      let answers: [[RevocationEnforcement]] = await batch.concurrentMap(atOnce: Self.concurrentRequests) {
+        await enforce($0, in: plan.survey.targets(of: $0), until: deadline)
+      }
+      found += answers.joined()
     }
-    var found: [RevocationEnforcement] = Array(answers.joined())
     found += plan.survey.failures.filter { failure in
       failure.isChosen || !found.contains { $0.region == failure.found.region }
     }.map(\.found)
-    if case .token(let token) = subject, !targets.contains(where: { Self.mayHaveIssued(token, $0.listing) }) {
-      let names: String = targets.map(\.name).joined(separator: ", ")
-      found.append(
-        RevocationEnforcement(
-          "(issuer)", .unknown, "no key of \(names) signed the token; revoke it in the issuing region"))
-    }
+    found += unknownIssuers(plan.survey)
     let rows: [RevocationEnforcement] = Dictionary(grouping: found, by: \.region).sorted { $0.key < $1.key }
       .compactMap { .worst(of: $0.value) }
-    return Outcome(revocation: plan.revocation, regions: rows, complete: rows.allSatisfy(\.state.isSafe))
+    return Outcome(
+      revocation: plan.revocations.last, revocations: plan.revocations, regions: rows,
+      complete: rows.allSatisfy(\.state.isSafe))
   }
 
-  private func revocation(_ survey: RevocationSurvey) async throws -> Revocation {
+  /// Stores several revocations before any waits for a confirmation, and returns the batches in which to confirm them.
+  /// That of the caller's own token is refused here, and so comes last: no request succeeds after it.
+  private func storeAhead(_ plan: Plan) async -> [[Revocation]] {
+    guard plan.revocations.count > 1 else { return [plan.revocations] }
+    var (stored, refused): ([Revocation], [[Revocation]]) = ([], [])
+    for entry in plan.revocations {
+      let results: [Bool] = await plan.survey.targets(of: entry).concurrentMap {
+        (try? await post(entry, to: $0, ["storeOnly": "true", "allowOwn": "false"])) != nil
+      }
+      if results.contains(false) { refused.append([entry]) } else { stored.append(entry) }
+    }
+    return [stored] + refused
+  }
+
+  private func enforce(_ revocation: Revocation, in targets: [Region], until deadline: NIODeadline) async
+    -> [RevocationEnforcement]
+  {
+    let answers: [[RevocationEnforcement]] = await targets.concurrentMap {
+      await store(revocation, in: $0, among: targets, until: deadline)
+    }
+    return Array(answers.joined())
+  }
+
+  private func unknownIssuers(_ survey: RevocationSurvey) -> [RevocationEnforcement] {
+    var (ids, targets): ([String], [Region]) = ([], [])
+    for case .token(let token) in subjects {
+      targets = survey.targets(of: .token(id: token.id, expiresAtMs: nil))
+      if !targets.contains(where: { Self.mayHaveIssued(token, $0.listing) }) { ids.append(token.id) }
+    }
+    guard !ids.isEmpty else { return [] }
+    let names: String = targets.map(\.name).joined(separator: ", ")
+    let detail: String =
+      "no key of \(names) signed token \(ids.joined(separator: " or ")); use the issuing region's context"
+    return [RevocationEnforcement("(issuer)", .unknown, detail)]
+  }
+
+  private func revocation(of subject: Subject, nowMs: Int64) async throws -> Revocation {
     switch subject {
     case .id(let id): return .token(id: id, expiresAtMs: nil)
     case .token(let token): return .token(id: token.id, expiresAtMs: token.expiresAtMs)
     case .role(let role, let givenMs, let kept):
-      // `iat` counts whole seconds, on this machine's clock or the region's.
-      let nowMs: Int64 = survey.regions.filter(\.isChosen).map(\.listing.clockMs).reduce(WallClock.nowMs(), max)
       let beforeMs: Int64 = givenMs ?? (nowMs / 1000 + 1) * 1000
       let aheadMs: Int64 = beforeMs - WallClock.nowMs()
       guard aheadMs <= Self.longestSkewMs else {
@@ -136,7 +182,7 @@ package struct RevokeOperation: MeshOperation {
     let client: AdminClient = try AdminClient(
       url: region.endpoint.adminURL, as: region.endpoint.identity, timeout: .seconds(40), group: regions.group)
     defer { client.close() }
-    let query: [String: String] = allowsOwn ? query.merging(["allowOwn": "true"]) { $1 } : query
+    let query: [String: String] = allowsOwn ? query.merging(["allowOwn": "true"]) { given, _ in given } : query
     return try await client.send("POST", RevocationSurvey.path, query: query, body: PolicyJSON.encode(revocation)).body
   }
 

@@ -93,6 +93,9 @@ package struct JoinPlan: OperationPlan {
 
   mutating func add(trustChanges: [RegionChange]) { linkChanges += trustChanges }
 
+  /// They go first, so that a revoked token never has access to a joined region.
+  mutating func add(revocations: [RegionChange]) { linkChanges = revocations + linkChanges }
+
   private mutating func markIfWitness(_ other: JoiningRegion, in region: JoiningRegion) throws {
     guard other.isWitness != (region.witnesses?.contains(other.name) == true) else { return }
     guard other.isWitness else {

@@ -40,7 +40,9 @@ struct RegionJoiner: Sendable {
       known[known.count - 1].linkURL = linkURLs[region.name]
     }
     if !admitsWitnesses { try Self.requireNoWitness(among: known) }
-    return try JoinPlan(known, namespaces: namespaces, relay: relay)
+    var plan: JoinPlan = try JoinPlan(known, namespaces: namespaces, relay: relay)
+    plan.add(revocations: try await RevocationCopies.changes(among: regions))
+    return plan
   }
 
   /// Plans only what two regions lack, because the flags that they were joined with are unknown. An existing address changes

@@ -87,6 +87,8 @@ package struct RefillSetup: Sendable {
   /// Returns the grants that the links need once the namespace exists.
   private mutating func planLinks() async throws -> [RegionChange] {
     var grants: [RegionChange] = []
+    let revocations: [RegionChange] = try await RevocationCopies.changes(among: sources + [target])
+    linkChanges += revocations
     for source in sources {
       let join: JoinPlan = try await RegionJoiner.planRepair(between: source, and: target, for: namespace)
       linkChanges += join.linkChanges

@@ -109,6 +109,16 @@ package struct MetadataDump: Sendable {
     }
   }
 
+  /// Adds only the token revocations to a store. An empty one still starts as a new region. Returns their number.
+  package func restoreRevocations(into store: any MetadataStore) async throws -> Int {
+    try await Self.requireStopped(store)
+    guard let record = records.first(where: { $0.key == RevocationStore.key }) else { return 0 }
+    let saved: RevocationList = try PolicyJSON.decode(
+      RevocationList.self, from: Array(Data(base64Encoded: record.value) ?? Data()), what: "dump")
+    try await RevocationStore.restore(saved, into: store)
+    return saved.entries.count
+  }
+
   package static func requireStopped(_ store: any MetadataStore) async throws {
     for prefix in presences {
       guard let key = try await store.keys(prefix: prefix, after: nil, limit: 1).first else { continue }

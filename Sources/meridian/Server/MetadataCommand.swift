@@ -48,11 +48,19 @@ struct MetadataCommand: AsyncParsableCommand {
       example: "metadata restore --to etcd://127.0.0.1:2379 us.dump")
     @Option(help: "URL of the destination metadata store (default: MERIDIAN_METADATA_STORE_URL).") var to: String?
     @Argument(help: "Dump file written by `metadata dump`, or - for standard input.") var file: PathArgument
+    @Flag(help: "Restore only the token revocations, before a region is rebuilt with its old keys.")
+    var revocationsOnly: Bool = false
     @OptionGroup var tls: MetadataTLSOptions
 
     func run() async throws {
       let url: String = try MetadataCommand.url(to, "--to")
-      try await tls.restore(MetadataCommand.read(file), url)
+      let dump: MetadataDump = try MetadataCommand.read(file)
+      if revocationsOnly {
+        let count: Int = try await tls.withStore(url, mustExist: false) { try await dump.restoreRevocations(into: $0) }
+        print("\(count) token \(count == 1 ? "revocation was" : "revocations were") restored")
+        return Output.note("Tokens that were revoked after this dump are valid again; revoke them again.\n")
+      }
+      try await tls.restore(dump, url)
       Output.note("Tokens and grants that were revoked after this dump are valid again; revoke them again.\n")
     }
   }

@@ -76,7 +76,11 @@ struct ProxyCommand: AsyncParsableCommand {
     guard words.first == configuration.commandName, !words.contains(where: ["-h", "--help"].contains) else {
       return words
     }
-    return try [words[0]] + ProxyVariables.ofProcess().flags + words.dropFirst()
+    // An option that overrides a variable is not a repeated one.
+    func name(_ word: String) -> Substring { word.prefix { $0 != "=" } }
+    let given: [Substring] = words.map(name)
+    let added: [String] = try ProxyVariables.ofProcess().flags.filter { !given.contains(name($0)) }
+    return [words[0]] + added + words.dropFirst()
   }
 
   func validate() throws {

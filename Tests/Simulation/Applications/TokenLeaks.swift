@@ -36,7 +36,7 @@ final class TokenLeaks: @unchecked Sendable {
     disturb()
     try Operator(mesh, regions: [home.name]).complete("revoke \(role) in \(home.name)") { [members = admin.members] in
       let operation: RevokeOperation = RevokeOperation(
-        subject, in: $0, choosesAll: true, allowsOwn: false, wait: .seconds(5))
+        [subject], in: $0, choosesAll: true, allowsOwn: false, wait: .seconds(5))
       let outcome: RevokeOperation.Outcome = try await operation.run { _ in }
       let enforcing: Set<String> = Set(outcome.regions.filter { $0.state == .enforced }.map(\.region))
       guard enforcing.isSuperset(of: members) else { throw Violation("\(outcome.regions)") }

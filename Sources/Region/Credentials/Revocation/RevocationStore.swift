@@ -6,9 +6,7 @@ import Telemetry
 
 /// Keeps the region's token revocations in the metadata store, and applied to one broker or bookie. Thread-safe.
 final class RevocationStore: Sendable {
-  private static let key: String = "/revoked-tokens"
-  /// How long an entry outlives its token, because other brokers have other clocks.
-  private static let marginMs: Int64 = 86_400_000
+  static let key: String = "/revoked-tokens"
 
   private let metadata: any MetadataStore
   private let doorkeeper: Doorkeeper
@@ -49,9 +47,9 @@ final class RevocationStore: Sendable {
 
   func adding(_ revocations: [Revocation], to list: RevocationList) throws -> RevocationList {
     let (settings, nowMs): (AccessConfiguration, Int64) = (doorkeeper.settings, WallClock.nowMs())
-    let leewayMs: Int64 = 1000 * Int64(max(settings.tokens.leewaySeconds, settings.openID.rules.leewaySeconds))
+    let leewayMs: Int64 = 1000 * Int64(settings.leewaySeconds)
     return try revocations.reduce(into: list) {
-      try $0.add($1, nowMs: nowMs, expiredBeforeMs: nowMs - leewayMs - Self.marginMs)
+      try $0.add($1, nowMs: nowMs, expiredBeforeMs: nowMs - leewayMs - RevocationList.marginMs)
     }
   }
 
@@ -67,6 +65,17 @@ final class RevocationStore: Sendable {
       return try PolicyJSON.encode(list)
     }
     try await load()
+  }
+
+  /// Adds a saved list to the stored one.
+  static func restore(_ saved: RevocationList, into metadata: any MetadataStore) async throws {
+    try await metadata.update(key) { record in
+      var list: RevocationList = try decode(record)
+      // Entry by entry, a full list might not fit again.
+      if record == nil { list = saved }
+      for entry in saved.entries { try list.add(entry, nowMs: WallClock.nowMs(), expiredBeforeMs: 0) }
+      return try PolicyJSON.encode(list)
+    }
   }
 
   static func hasEntries(in metadata: any MetadataStore) async throws -> Bool {

@@ -88,7 +88,7 @@ package struct TokenRevoker: RevocationAuthority {
   private static func validate(_ revocation: Revocation, against list: RevocationList) throws(PolicyError) {
     switch revocation {
     case .token(let id, _):
-      guard id.utf8.count > 256 || id.contains(where: \.isWhitespace) || (try? Token(id)) != nil else { return }
+      guard !Revocation.isValid(id: id) || (try? Token(id)) != nil else { return }
       throw PolicyError(
         .badRequest,
         "Invalid token id: expected a jti claim, or the id from `meridian tokens show`. Use --token-file for a token")
