@@ -3,6 +3,7 @@
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -25,9 +26,9 @@ SERVERS = {"etcd", "bookie", "broker", "proxy"}
 each_variant = pytest.mark.parametrize("values", VARIANTS.values(), ids=VARIANTS)
 
 
-def helm(*arguments, values):
+def helm(*arguments, values, chart=CHART):
     text = json.dumps({"region": "us", "publicAddress": "us.example.com"} | values)
-    return subprocess.run(["helm", *arguments, CHART, "--values", "-"], input=text, capture_output=True, text=True)
+    return subprocess.run(["helm", *arguments, chart, "--values", "-"], input=text, capture_output=True, text=True)
 
 
 def template(values):
@@ -153,6 +154,37 @@ def test_settings_keep_their_spelling():
 @pytest.mark.parametrize("roles", ["admin, ops", ["ops"]], ids=str)
 def test_further_superusers_are_added_to_those_of_the_chart(roles):
     assert " superUserRoles=admin,broker,ops\n" in template({"broker": {"settings": {"superUserRoles": roles}}}).stdout
+
+
+def test_the_notes_name_each_added_role(tmp_path):
+    # `helm template` omits the notes, and `helm install` needs a cluster.
+    chart = shutil.copytree(CHART, tmp_path / "chart")
+    notes = (chart / "templates/NOTES.txt").read_text()
+    (chart / "templates/notes.yaml").write_text(
+        '{{ define "notes" }}' + notes + '{{ end }}notes: {{ include "notes" . | toJson }}'
+    )
+
+    def added(values):
+        result = helm("template", "meridian", "--kube-version=1.30.0", values=values, chart=chart)
+        assert result.returncode == 0, result.stderr
+        return re.findall(r"added the role (\w+) to broker.settings.(\w+)", result.stdout)
+
+    own = {"broker": {"settings": {"superUserRoles": "ops, broker", "observerRoles": ["eyes"]}}}
+    assert added(own) == [("monitor", "observerRoles"), ("admin", "superUserRoles")]
+    assert added({}) == added(own | {"omitDefaultRoles": True}) == []
+
+
+@pytest.mark.parametrize("mode, server", [("cluster", "broker"), ("standalone",) * 2, ("witness",) * 2])
+def test_without_the_default_roles_the_jobs_use_that_of_the_brokers(mode, server):
+    values = {"mode": mode, "omitDefaultRoles": True, server: {"settings": {"superUserRoles": "ops"}}}
+    text = template(values).stdout
+    assert " superUserRoles=broker,ops\n" in text and not re.search(r"Roles=.*(admin|monitor)|admin\.token", text)
+    clients = [pod for pod in pod_specs(render(values)) if "MERIDIAN_TOKEN" in str(pod)]
+    assert clients and all(
+        "/certs/broker.token" in str(pod) and "broker.token" in str(pod["volumes"]) for pod in clients
+    )
+    assert "uses the role monitor" in template(values | {"monitoring": MONITORING}).stderr
+    render(values | {"monitoring": MONITORING, server: {"settings": {"observerRoles": "monitor"}}})
 
 
 @pytest.mark.parametrize("mode", ["cluster", "standalone", "witness"])

@@ -63,7 +63,7 @@ service:
 #
 # `settings` accepts the keys of docs/reference/configuration.md. To keep a value in a Secret, set the variable PULSAR_PREFIX_key
 # in `env`. An empty storageClass selects the default class, and "-" a volume without a class. superUserRoles and observerRoles
-# add to the roles of the chart.
+# add to the roles of the chart; see omitDefaultRoles.
 
 etcd:
   # 1, 3 or 5. The number cannot change.
@@ -186,6 +186,10 @@ keys:
   replaceTokensBefore: ""
   # Time for the kubelet to deliver a changed Secret. An upgrade waits for it after each step of a rotation.
   reloadSeconds: 120
+
+# Omits the superuser `admin` and the observer `monitor`, unless `settings` lists them. The chart's jobs and tools then use the
+# role `broker`, which is always a superuser.
+omitDefaultRoles: false
 
 # Secrets to use instead of generated ones. Replace each group as a whole. Certificates have the keys tls.crt, tls.key and
 # ca.crt, as cert-manager writes them, and must be valid for both server and client authentication. In the names below, NAME is

@@ -134,7 +134,7 @@ monitor: monitor
   "proxy" (list (concat (list "proxyTLS" "") $pair) (list "trust" "" "revoked.crl"))
   "standalone" $broker
   "witness" $broker
-  "client" (list (list "brokerTLS" "" "ca.crt") (list "admin" "" "admin.token"))) $component }}
+  "client" (list (list "brokerTLS" "" "ca.crt") (ternary (list "admin" "" "admin.token") (last $broker) (not $.Values.omitDefaultRoles)))) $component }}
 {{- if and (eq $component "proxy") (not $external.url) }}
   {{- $sources = append $sources (concat (list "insideProxy" "inside/") $pair) }}
 {{- end -}}
@@ -159,10 +159,15 @@ projected:
     {{- end }}
 {{- end }}
 
+{{/* The superuser role of the chart's jobs and tools. */}}
+{{- define "meridian.clientRole" -}}
+{{ ternary "admin" "broker" (not .Values.omitDefaultRoles) }}
+{{- end }}
+
 {{/* The variables with which the command line calls the region as its superuser. */}}
 {{- define "meridian.clientEnvironment" -}}
 - { name: MERIDIAN_ADMIN_URL, value: "https://{{ include "meridian.serviceHost" . }}:{{ int .Values.service.ports.admin }}" }
 - { name: MERIDIAN_SERVICE_URL, value: "pulsar+ssl://{{ include "meridian.serviceHost" . }}:{{ int .Values.service.ports.pulsar }}" }
 - { name: MERIDIAN_TLS_TRUST, value: /certs/ca.crt }
-- { name: MERIDIAN_TOKEN, value: "file:///certs/admin.token" }
+- { name: MERIDIAN_TOKEN, value: "file:///certs/{{ include "meridian.clientRole" . }}.token" }
 {{- end }}

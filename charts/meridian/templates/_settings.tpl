@@ -14,13 +14,15 @@ maxHttpServerConnections: 512
 bindAddress: "{{ include "meridian.bindAddress" . }}"
 authenticationProviders: token,tls
 tokenPublicKey: file:///certs/mesh.public,file:///certs/region.public
-superUserRoles: admin,broker
+superUserRoles: {{ if not .Values.omitDefaultRoles }}admin,{{ end }}broker
 # A file would be lost with the pod.
 auditLogFile: /dev/stdout
 # The metrics contain topic names, and the admin port is public.
 authenticateMetricsEndpoint: true
 authorizeMetricsEndpoint: true
+{{- if not .Values.omitDefaultRoles }}
 observerRoles: monitor
+{{- end }}
 brokerClientTlsEnabled: true
 brokerClientTrustCertsFilePath: /certs/ca.crt
 brokerClientAuthenticationPlugin: token
@@ -44,7 +46,7 @@ defaults:
   {{- include "meridian.metadataDefaults" . | nindent 2 }}
   authenticationProviders: token
   tokenPublicKey: file:///certs/mesh.public
-  superUserRoles: admin
+  superUserRoles: {{ include "meridian.clientRole" . }}
   tlsCertificatePath: /certs/inside/tls.crt
   tlsKeyStore: /certs/inside/tls.key
   tlsTrustStore: /certs/inside/ca.crt
@@ -135,6 +137,26 @@ fixed:
   {{- range $index, $item := . }}{{ if $index }},{{ end }}{{ include "meridian.settingValue" $item }}{{ end }}
 {{- else if kindIs "float64" . }}{{ toJson . }}
 {{- else }}{{ . }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a setting's value: its roles, separated by commas without spaces. */}}
+{{- define "meridian.roles" -}}
+{{ regexSplit " *, *" (include "meridian.settingValue" (. | default "") | trim) -1 | join "," }}
+{{- end }}
+
+{{/* A line for each role that the chart adds to a list of roles in the values. */}}
+{{- define "meridian.addedRoles" -}}
+{{- range $component := without (splitList " " (include "meridian.components" .)) "etcd" "proxy" }}
+  {{- $chart := include (printf "meridian.settings.%s" $component) (dict "Values" $.Values "Release" $.Release "Ordinal" 0) | fromYaml }}
+  {{- range $key, $value := pick ((get $.Values $component).settings | default dict) "superUserRoles" "observerRoles" }}
+    {{- range get $chart.defaults $key | splitList "," | compact }}
+      {{- if not (has . (include "meridian.roles" $value | splitList ",")) }}
+        {{- printf "\nThe chart has added the role %s to %s.settings.%s." . $component $key }}
+        {{- if ne . "broker" }} To omit it, set omitDefaultRoles=true.{{ end }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- end }}
 

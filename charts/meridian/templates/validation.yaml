@@ -32,6 +32,12 @@
 {{- if and .Values.etcd.restore (ne .Values.mode "cluster") }}
   {{- fail "etcd.restore requires the mode cluster" }}
 {{- end }}
+{{- if and .Values.omitDefaultRoles .Values.monitoring.serviceMonitor.enabled (not .Values.existingSecrets.monitor) }}
+  {{- $server := .Values.mode | replace "cluster" "broker" }}
+  {{- if not (has "monitor" (include "meridian.roles" ((get .Values $server).settings).observerRoles | splitList ",")) }}
+    {{- fail (printf "monitoring.serviceMonitor uses the role monitor, which omitDefaultRoles omits; add it to %s.settings.observerRoles, or put another observer's token in existingSecrets.monitor" $server) }}
+  {{- end }}
+{{- end }}
 {{- range .Values.broker.env }}
   {{- if and (has .name (list "superUserRoles" "PULSAR_PREFIX_superUserRoles")) .value (not (has "broker" (splitList "," (nospace (toString .value))))) }}
     {{- fail (printf "broker.env sets %s without the role broker, with which the brokers call each other; use broker.settings.superUserRoles" .name) }}
