@@ -3,6 +3,7 @@
 # a topology.yaml, a REGION.env for each region, or both. See docker/README.md.
 #
 #   docker/mesh.sh TOPOLOGY up               start and link the regions; it is safe to repeat
+#   docker/mesh.sh TOPOLOGY apply [FLAGS]    run `meridian mesh apply`, which also makes the changes that `up` skips
 #   docker/mesh.sh TOPOLOGY lag [FLAGS]      show the replication lag of all regions
 #   docker/mesh.sh TOPOLOGY doctor [FLAGS]   check all regions
 #   docker/mesh.sh TOPOLOGY token ROLE       print a token that all regions accept for 30 days; `admin` is the superuser
@@ -22,6 +23,8 @@ generated=$docker_dir/.generated
 unset REGION WAN_1 WAN_2
 
 project() { echo "meridian-$(project_suffix "$1")"; }
+
+admin_url() { echo "https://$1-broker-1:8443,$1-broker-2:8443"; }
 
 is_region() { contains "$(joined "${regions[@]}")" "$1" && [[ $1 != *,* ]]; }
 
@@ -175,14 +178,6 @@ available_region() {
 
 run_script() { compose "$1" run --rm -T --entrypoint bash meridian -ec "$2" </dev/null; } # region, script
 
-configure() { # region, script
-  local output
-  [ -n "$2" ] || return 0
-  output=$(run_script "$1" "$2" 2>&1) || fail "$1: failed to configure the namespaces:"$'\n'"$output"
-  # Leaves out what Compose prints about the container.
-  grep "^$1: " <<<"$output" || true
-}
-
 # Only a link that is down or unknown is a failure. A backlog from before this start, or a warning, is not.
 await_links() {
   local lag="meridian lag --ascii --no-color --warn 1000d --crit 1000d --down-crit 0s ${admin_urls[*]}"
@@ -207,8 +202,7 @@ up() {
   done
   for job in "${jobs[@]}"; do wait "$job" || failed=true; done
   if $failed; then fail "not all regions started; run the command again to continue"; fi
-  for region in "${regions[@]}"; do configure "$region" "$(provisioning_script "$region")"; done
-  for region in "${regions[@]}"; do configure "$region" "$(sync_script "$region")"; done
+  provision
   if [ ${#regions[@]} -gt 1 ]; then await_links; fi
   echo
   for region in "${regions[@]}"; do
@@ -290,7 +284,7 @@ read_topology
 admin_urls=()
 for region in "${regions[@]}"; do
   generate "$region"
-  admin_urls+=(--admin-url "https://$region-broker-1:8443,$region-broker-2:8443")
+  admin_urls+=(--admin-url "$(admin_url "$region")")
 done
 
 case $command in
@@ -301,6 +295,7 @@ case $command in
     fi
     up
     ;;
+  apply) apply_topology "$@" ;;
   lag | doctor)
     region=$(available_region)
     run_cli "$region" "$command" "$@" "${admin_urls[@]}"

@@ -20,9 +20,11 @@ links:
   - { between: [us-east, eu] }
 tenants:
   acme: {}
+  bank: { enforcedResidencyDeny: [eu] }
 namespaces:
   acme/orders: { deduplication: true, retentionTime: 2h, retentionSize: 100M }
   acme/logs: { sendTo: [eu] }
+  bank/loans: { retentionTime: 1h, grants: { teller: [consume] }, policies: { protection: { keep: 1d } } }
 """
 OBJECTS = "^meridian-(us-east|eu[-_]|wan-|cluster-authority)"
 
@@ -97,6 +99,20 @@ def test_a_mesh_follows_its_topology_and_survives_a_partition(chaos_image, mesh,
     load.verify("pulsar+ssl://localhost:16751", **shop)
     eventually(lambda: mesh("doctor"), within=60, every=1)
     assert "IS OPEN" not in mesh("eu", "logs")
+
+    def stored(path):
+        return requests.get(f"http://localhost:18080/admin/v2/{path}", headers=admin, timeout=30).json()
+
+    assert stored("tenants/bank/enforcedResidencyDeny") == ["eu"]
+    assert stored("namespaces/bank/loans/permissions")["teller"] == ["consume"]
+    assert stored("namespaces/bank/loans/protection")["keepSeconds"] == 86400
+    (tmp_path / "topology.yaml").write_text(TOPOLOGY.replace("2h", "1h"))
+    output = mesh("up")
+    assert f"{tmp_path} apply\n" in output and f"{tmp_path} apply --prune\n" in output
+    assert stored("namespaces/acme/orders/retention")["retentionTimeInMinutes"] == 120
+    mesh("apply", "--yes")
+    assert stored("namespaces/acme/orders/retention")["retentionTimeInMinutes"] == 60
+    assert "shop" in stored("namespaces/acme/orders/permissions")
 
     # The first region is lost with everything that it had.
     mesh("us-east", "run", "--rm", "chaos", "kill", "broker-1", "broker-2")

@@ -24,6 +24,7 @@ struct ApplyReport: Encodable {
   private(set) var status: Status
   private let steps: [String]
   private var done: [String] = []
+  private var skipped: [String]?
   private let prunable: [String]
   private let unmanaged: [String]
   private let unreachable: [String]
@@ -34,6 +35,7 @@ struct ApplyReport: Encodable {
     (steps, prunable, unmanaged) = (plan.steps, plan.prunable, plan.unmanaged)
     (unreachable, findings) = (plan.unreachable, plan.findings)
     status = plan.hasProblems ? .refused : !unreachable.isEmpty ? .incomplete : steps.isEmpty ? .matches : .differs
+    if !plan.skipped.isEmpty { skipped = plan.skipped }
   }
 
   /// For an error that comes before there is a plan.
@@ -50,7 +52,8 @@ struct ApplyReport: Encodable {
 
   var planLines: [String] {
     let sections: [(title: String, lines: [String])] = [
-      ("Plan:", steps), ("Not in the file; --prune would do this:", prunable),
+      ("Plan:", steps), ("Skipped, because this can discard stored messages:", skipped ?? []),
+      ("Not in the file; --prune would do this:", prunable),
       ("Not in the file, and never removed:", unmanaged), ("Unreachable:", unreachable),
     ]
     return sections.filter { !$0.lines.isEmpty }.flatMap { [$0.title] + Self.summary(of: $0.lines).map { "  \($0)" } }
@@ -86,7 +89,9 @@ struct ApplyReport: Encodable {
 
   var conclusion: [String] {
     let made: String = done.isEmpty ? "Nothing was changed." : "Made \(Self.changes(done))."
-    let extras: String = prunable.isEmpty ? "" : ", apart from what only --prune removes"
+    let extras: String =
+      skipped != nil
+      ? ", apart from what was skipped" : prunable.isEmpty ? "" : ", apart from what only --prune removes"
     switch status {
     case .matches: return ["The regions match the file\(extras). \(made)"]
     case .differs: return ["The regions differ from the file: \(Self.changes(steps)) to make. \(made)"]

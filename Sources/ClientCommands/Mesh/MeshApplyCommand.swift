@@ -59,9 +59,11 @@ struct MeshApplyCommand: AsyncParsableCommand {
     return lines.joined(separator: "\n")
   }
 
-  func run() async throws {
+  func run() async throws { try await run(for: .apply) { $0 } }
+
+  func run(for purpose: ApplyPurpose, adapting adapt: (Topology) throws -> Topology) async throws {
     let (operation, plan): (ApplyOperation, ApplyPlan)
-    do { (operation, plan) = try await prepare() } catch {
+    do { (operation, plan) = try await prepare(for: purpose, adapt) } catch {
       if json { try JSONOutput.print(ApplyReport(failure: error)) }
       throw error
     }
@@ -83,10 +85,12 @@ struct MeshApplyCommand: AsyncParsableCommand {
     if report.status.exitCode != .success { throw report.status.exitCode }
   }
 
-  private func prepare() async throws -> (ApplyOperation, ApplyPlan) {
+  private func prepare(for purpose: ApplyPurpose, _ adapt: (Topology) throws -> Topology) async throws -> (
+    ApplyOperation, ApplyPlan
+  ) {
     let isPiped: Bool = file.path == "-"
     let text: String = try isPiped ? standardInput() : TextFile.read(file.path)
-    let topology: Topology = try TopologyFile.parse(applying: text, file: isPiped ? "standard input" : file.path)
+    let topology: Topology = try adapt(TopologyFile.parse(applying: text, file: isPiped ? "standard input" : file.path))
     let endpoints: [(name: String, endpoint: RegionEndpoint)] = try endpoints(of: topology)
     for warning in warnings(of: topology) { Output.note("Warning: \(warning).\n") }
 
@@ -95,7 +99,7 @@ struct MeshApplyCommand: AsyncParsableCommand {
       connecting: endpoints, group: MultiThreadedEventLoopGroup.singleton)
     let wanted: Topology = data == nil ? topology : topology.local
     var operation: ApplyOperation = ApplyOperation(try wanted.spec(naming: members.clusterName), in: members)
-    (operation.prunes, operation.allowsLoss) = (prune, allowLoss)
+    (operation.prunes, operation.allowsLoss, operation.purpose) = (prune, allowLoss, purpose)
     let plan: ApplyPlan = try await operation.plan()
     return (operation, plan)
   }

@@ -17,7 +17,7 @@ struct MeshCommand: AsyncParsableCommand {
       """,
     subcommands: [
       MeshUpCommand.self, Status.self, Down.self, MeshWANCommand.self, MeshDescribeCommand.self,
-      MeshApplyCommand.self, MeshExportCommand.self, MeshSuperviseCommand.self,
+      MeshApplyCommand.self, MeshExportCommand.self, MeshSuperviseCommand.self, MeshProvisionCommand.self,
     ])
 
   struct Status: AsyncParsableCommand {

@@ -53,6 +53,10 @@ struct PolicyValueReader {
 
   func value(_ node: YAMLNode, of policy: DeclaredPolicy) throws -> JSONValue {
     let key: String = policy.key
+    // No duration stands for "no target", and --prune does not remove it.
+    if key == "lagTarget", node.int == nil, let text = node.string, (try? BooleanText.read(text)) == false {
+      return JSONValue.null
+    }
     switch policy.valueType {
     case is Bool.Type: return .bool(try nodes.value(node, key, BooleanText.read))
     case is Int.Type, is Int64.Type:

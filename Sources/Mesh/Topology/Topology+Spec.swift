@@ -8,13 +8,6 @@ extension Topology {
   /// The names of the regions and the witness, each with the context that leads to it.
   package var contexts: [(name: String, context: String)] { members.map { ($0.name, $0.context ?? $0.name) } }
 
-  /// Whether it has keys that only an `ApplyOperation` sets.
-  var hasDeclarations: Bool {
-    links.contains { !$0.replicationBandwidth.isEmpty }
-      || tenants.contains { !$0.adminRoles.isEmpty || !$0.overrides.isEmpty || !$0.enforcedDeny.isEmpty }
-      || namespaces.contains { !$0.settings.isEmpty || !$0.overrides.isEmpty }
-  }
-
   /// What applies to a local mesh, whose links lead through the emulated WAN, and whose regions have one token key.
   package var local: Topology {
     var local: Topology = self
@@ -23,6 +16,35 @@ extension Topology {
     local.witness?.listener = nil
     for index in namespaces.indices { local.namespaces[index].shareCredentials = nil }
     return local
+  }
+
+  /// What `meridian mesh up` applies first. Activations wait until the links are up.
+  func startSpec() throws -> MeshSpec {
+    var spec: MeshSpec = try local.spec()
+    for index in spec.namespaces.indices {
+      spec.namespaces[index].elections = nil
+      spec.namespaces[index].messageIDs = nil
+      for (place, copy) in spec.namespaces[index].copies.enumerated() where copy.settings["deduplication"] == nil {
+        // A policy would override the broker's setting.
+        let followsBroker: Bool = region(copy.region)?.settings["brokerDeduplicationEnabled"] != nil
+        spec.namespaces[index].copies[place].settings["deduplication"] =
+          followsBroker ? JSONValue.null : JSONValue.bool(false)
+      }
+    }
+    return spec
+  }
+
+  /// Replaces the regions that one region sends a namespace to. It has no effect on a namespace that the region lacks.
+  package mutating func send(_ namespace: String, from source: String, to targets: [String]) throws {
+    guard let index = namespaces.firstIndex(where: { $0.name == namespace && $0.regions.contains(source) }) else {
+      return
+    }
+    let reached: [String] = regions(of: namespaces[index], reachedFrom: source)
+    if let unknown = targets.first(where: { !reached.contains($0) }) {
+      throw MeshError(
+        "\(source) cannot send \(namespace) to \(unknown): expected one of \(reached.joined(separator: ", "))")
+    }
+    namespaces[index].overrides[source, default: Override()].sendTo = targets
   }
 
   /// What the file wants of each region.

@@ -6,8 +6,7 @@ import MeshHealth
 package struct ApplyOperation: MeshOperation {
   /// Whether to remove what the file lacks. Nothing is removed while a region does not answer.
   package var prunes: Bool = false
-  /// False if the caller has connected the regions itself.
-  package var joins: Bool = true
+  package var purpose: ApplyPurpose = .apply
   /// Whether to end a replication whose backlog has not arrived in time.
   package var allowsLoss: Bool = false
   package var backlogTimeout: TimeAmount = .seconds(BacklogWait.limitSeconds)
@@ -19,18 +18,18 @@ package struct ApplyOperation: MeshOperation {
 
   package func plan() async throws -> ApplyPlan {
     let declared: Set<NamespaceName> = Set(spec.namespaces.map(\.name))
-    let results: [Result<RegionSnapshot, any Error>] = await members.clients.results {
-      try await RegionSnapshot(reading: $0, detailed: declared)
+    let results: [Result<RegionSnapshot, any Error>] = await members.clients.results { [purpose] in
+      try await RegionSnapshot(reading: $0, detailed: declared, evenIfClosed: purpose == .localMesh)
     }
     var (regions, failures): ([String: RegionSnapshot], [String: String]) = ([:], members.failures)
     for (client, result) in zip(members.clients, results) {
       do { regions[client.name] = try result.get() } catch { failures[client.name] = "\(error)" }
     }
-    var plan: ApplyPlan = ApplyPlan(prunes: prunes && failures.isEmpty)
+    var plan: ApplyPlan = ApplyPlan(prunes: prunes && failures.isEmpty, purpose: purpose)
     plan.unreachable = failures.sorted { $0.key < $1.key }.map(\.value)
     if prunes, !plan.prunes { plan.report(.notice, "nothing is removed until all regions answer and are open") }
     try MeshDiff(spec: spec, regions: regions).addSteps(to: &plan)
-    guard joins, !plan.refused.includesMesh else { return plan }
+    guard purpose != .localMesh, !plan.refused.includesMesh else { return plan }
     do {
       let answering: [RegionClient] = members.clients.filter { regions[$0.name] != nil }
       for change in try await RevocationCopies.changes(among: answering) { plan.add(.links, change) }

@@ -78,10 +78,13 @@ package struct ApplyPlan: OperationPlan {
   package private(set) var prunable: [String] = []
   /// What the regions have and the file does not, and no run removes.
   package private(set) var unmanaged: [String] = []
+  /// The changes that are left to an operator, because they can discard stored messages.
+  package private(set) var skipped: [String] = []
   package private(set) var findings: [Finding] = []
   /// Why regions or links could not be compared with the file, or do not work.
   package internal(set) var unreachable: [String] = []
   let prunes: Bool
+  let purpose: ApplyPurpose
   /// Of the steps and problems that are added next.
   var scope: Scope = .mesh
   /// The parts that have a problem.
@@ -99,8 +102,10 @@ package struct ApplyPlan: OperationPlan {
 
   package var steps: [String] { work.flatMap(\.lines) }
   package var hasProblems: Bool { findings.contains { $0.severity == .critical } }
+  /// Whether destinations, relays and tenants are reduced to what the file has.
+  var narrows: Bool { prunes || purpose == .localMesh }
 
-  init(prunes: Bool) { self.prunes = prunes }
+  init(prunes: Bool, purpose: ApplyPurpose = .apply) { (self.prunes, self.purpose) = (prunes, purpose) }
 
   mutating func add(_ phase: Phase, _ lines: [String], _ action: Action) {
     added.append(Step(phase: phase, scope: scope, lines: lines, action: action))
@@ -114,6 +119,12 @@ package struct ApplyPlan: OperationPlan {
   }
 
   mutating func remove(_ phase: Phase, _ change: RegionChange) { remove(phase, change.line, .requests([change])) }
+
+  mutating func narrow(_ phase: Phase, _ change: RegionChange) {
+    if narrows { add(phase, change) } else { remove(phase, change) }
+  }
+
+  mutating func skip(_ line: String) { skipped.append(line) }
 
   mutating func endReplication(of namespace: NamespaceName, from region: String, to targets: [String]) {
     endings[namespace, default: []].formUnion(targets.map { RegionJoiner.Direction(from: region, to: $0) })

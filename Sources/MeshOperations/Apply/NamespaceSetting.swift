@@ -22,6 +22,10 @@ package struct NamespaceSetting: Sendable {
   static let denyLists: [String] = ["residencyDeny", enforcedDeny]
   static let allowed: String = "allowedClusters"
   static let subscriptionRates: String = "dispatchRateBySubscription"
+  /// Files that were written before these keys existed must not prune them.
+  private static let managedByOwnKey: [String] = [
+    allowed, enforcedDeny, "lagTarget", "singleNamespaceTransactions", "allowAutoUpdateSchemaWithReplicator",
+  ]
 
   /// For the namespace's own values, the key that policy sync uses.
   package let key: String
@@ -89,7 +93,7 @@ package struct NamespaceSetting: Sendable {
 
   /// The key that the file must have before `--prune` removes this setting; nil if it needs none.
   var managingKey: String? {
-    key == Self.allowed || key == Self.enforcedDeny ? key : section.isAlwaysManaged ? nil : section.rawValue
+    Self.managedByOwnKey.contains(key) ? key : section.isAlwaysManaged ? nil : section.rawValue
   }
 
   /// What plans call it.

@@ -68,7 +68,7 @@ struct RegionListDiff {
   ) throws {
     guard !new.isEmpty else { return try add(.policies, setting, from: old, to: new, &plan) }
     let used: [String] = region.destinations(of: view.name)
-    let needed: [String] = [region.name] + copy.destinations + (plan.prunes ? [] : used)
+    let needed: [String] = [region.name] + copy.destinations + (plan.narrows ? [] : used)
     if let excluded = needed.first(where: { !new.contains($0) }) {
       return plan.report(
         .critical,

@@ -65,7 +65,7 @@ struct RegionSnapshot: Sendable {
 
 extension RegionSnapshot {
   /// - Parameter detailed: the namespaces whose sync, failover and credentials matter; nil for all.
-  init(reading region: RegionClient, detailed: Set<NamespaceName>?) async throws {
+  init(reading region: RegionClient, detailed: Set<NamespaceName>?, evenIfClosed: Bool = false) async throws {
     self.init(name: region.name)
     let witnesses: [String] = try await region.witnesses()
     isWitness = witnesses.contains(name)
@@ -76,7 +76,9 @@ extension RegionSnapshot {
     }
     guard !isWitness else { return }
     // Replication that starts before the refill would store new messages ahead of the old ones.
-    if let closure: RegionClosure = try await region.find(AdminPath.meridian(["closure"])), closure.isClosed {
+    if !evenIfClosed, let closure: RegionClosure = try await region.find(AdminPath.meridian(["closure"])),
+      closure.isClosed
+    {
       throw MeshError(
         "region \(name) is closed for a rebuild, and is left to `meridian replication refill`. "
           + "To go on without a refill: meridian replication open --region \(name)")

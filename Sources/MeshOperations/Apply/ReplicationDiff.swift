@@ -23,7 +23,9 @@ struct ReplicationDiff {
         started.insert(RegionJoiner.Direction(from: region.name, to: target))
       }
     }
-    if !started.isEmpty { plan.add(.awaitLinks, ["wait for the links of \(name)"], .awaitLinks(name, started)) }
+    if !started.isEmpty, plan.purpose != .localMesh {
+      plan.add(.awaitLinks, ["wait for the links of \(name)"], .awaitLinks(name, started))
+    }
     try compareCredentials(&plan)
     try separateFormerRegions(&plan)
   }
@@ -47,11 +49,14 @@ struct ReplicationDiff {
         .critical, "the allowed clusters of \(name) in \(region.name) exclude \(denied)",
         remedy: "Declare `allowedClusters` under the namespace's `policies`.")
     }
-    // The regions that leave the namespace altogether are gone before this step.
-    let oneWay: [String] = view.extraDestinations(copy, in: region).filter(view.wanted.regions.contains)
+    // With pruning, the regions that leave the namespace altogether are gone before this step.
+    let isLocal: Bool = plan.purpose == .localMesh
+    let oneWay: [String] = view.extraDestinations(copy, in: region).filter {
+      isLocal || view.wanted.regions.contains($0)
+    }
     if !oneWay.isEmpty {
       let summary: String = "stop replicating \(name) to \(oneWay.joined(separator: ", "))"
-      plan.remove(
+      plan.narrow(
         .narrowReplication, try RegionChange(region.name, summary, "POST", path, [region.name] + copy.destinations))
       checkStop(toward: oneWay, &plan)
       if plan.prunes { plan.endReplication(of: name, from: region.name, to: oneWay) }
@@ -100,8 +105,9 @@ struct ReplicationDiff {
     // Without the relays, the messages for a region that they lead to would pile up.
     let isUnused: Bool = region.destinations(of: name).allSatisfy { present?.separates(region.name, $0) != true }
     if view.wanted.relays == false, isUnused { return plan.add(.narrowRelays, change) }
-    plan.remove(.narrowRelays, change)
-    guard !plan.prunes, view.wanted.relays != nil else { return }
+    guard view.wanted.relays != nil else { return plan.remove(.narrowRelays, change) }
+    plan.narrow(.narrowRelays, change)
+    guard !plan.narrows else { return }
     plan.report(
       .critical, "the relays of \(name) lead to regions that the file no longer connects",
       remedy: "Add --prune to stop replicating to them.")

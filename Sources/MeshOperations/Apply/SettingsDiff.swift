@@ -67,6 +67,10 @@ struct SettingsDiff {
     }
     guard !Self.areEqual(new, old), view.isComplete || !isQuorum else { return }
     let step: SettingStep = try SettingStep(setting, of: name, in: region, from: old, to: new)
+    if plan.purpose == .containers, declared != nil {
+      let spreads: Bool = setting.isSynced && region.namespaces[name]?.sync?.regions.isEmpty == false
+      if discards(setting, of: copy, in: region) || spreads && discardsAnywhere(setting) { return plan.skip(step.line) }
+    }
     guard !NamespaceSetting.safeguards.contains(key) else {
       let label: String = "\(setting.label(in: name)) in \(region.name)"
       guard declared != nil else { return plan.keep("\(label), which only `\(key): off` removes") }
@@ -92,10 +96,27 @@ struct SettingsDiff {
       return plan.remove(phase, step.line, step.action)
     }
     plan.add(phase, [step.line], step.action)
-    let standard: JSONValue? = setting.name == NamespaceSetting.retention ? region.defaults.retention : nil
-    if region.namespaces[name] != nil, setting.expiresSooner(new, than: old ?? present[setting.name] ?? standard) {
+    if discards(setting, of: copy, in: region) {
       plan.report(.warning, "with the new \(setting.label(in: name)), brokers can discard stored messages sooner")
     }
+  }
+
+  /// Whether the file's value lets a region discard messages that it keeps now.
+  private func discards(_ setting: NamespaceSetting, of copy: MeshSpec.Copy, in region: RegionSnapshot) -> Bool {
+    guard region.namespaces[name] != nil, let new = copy.settings[setting.key], let present = stored[region.name],
+      new != present[setting.key] ?? JSONValue.null
+    else { return false }
+    let global: JSONValue? = setting.topic.flatMap {
+      present[NamespaceSetting(setting.name, ofTopic: "\($0)", isGlobal: true).key]
+    }
+    let standard: JSONValue? = setting.name == NamespaceSetting.retention ? region.defaults.retention : nil
+    let candidates: [JSONValue?] = [present[setting.key], global, present[setting.name], standard]
+    let old: JSONValue? = candidates.compactMap { $0 }.first
+    return setting.expiresSooner(new, than: old) || setting.weakening(from: old, to: new) != nil
+  }
+
+  private func discardsAnywhere(_ setting: NamespaceSetting) -> Bool {
+    view.copies.contains { discards(setting, of: $0.copy, in: $0.region) }
   }
 
   /// Roles are compared by their bytes.
@@ -166,13 +187,19 @@ struct SettingsDiff {
     }
     let missing: [String] = copy.reached.filter { !present.contains($0) }
     guard !missing.isEmpty else { return }
+    let line: String = "\(region.name): sync the policies of \(name) with \(missing.joined(separator: ", "))"
+    if plan.purpose == .containers {
+      // A new region has the file's values, and sync would bring them to a region in which they were skipped.
+      let declared: [NamespaceSetting] = view.wanted.copies.flatMap { $0.settings.keys }.map { NamespaceSetting($0) }
+      if declared.contains(where: { $0.isSynced && discardsAnywhere($0) }) { return plan.skip(line) }
+    }
     let shared: [ApplyPlan.SharedValue] = overriddenKeys(of: copy).compactMap { setting, key in
       guard let other = view.wanted.copies.first(where: { !$0.overrides.has(setting.key) }) else { return nil }
       let value: JSONValue? = setting.synced(outcome(of: setting, in: other, prunes: plan.prunes))[key]
       return ApplyPlan.SharedValue(topic: setting.topic?.description, key: key, value: value ?? .null)
     }
     plan.add(
-      .sync, ["\(region.name): sync the policies of \(name) with \(missing.joined(separator: ", "))"],
+      .sync, [line],
       .sync(name, in: region.name, regions: Set(present + missing + [region.name]).sorted(), shared: shared))
     requireAgreement(&plan)
   }

@@ -20,13 +20,13 @@ struct TenantDiff {
     // By itself and early, so that an admin cannot keep its role by making a namespace fail.
     var revoked: TenantInfo = grown
     revoked.adminRoles.removeAll { !wanted.adminRoles.has($0) }
-    if revoked != grown { plan.remove(.tenants, try change("reduce", from: grown, to: revoked)) }
+    if revoked != grown { plan.narrow(.tenants, try change("reduce", from: grown, to: revoked)) }
 
     // A tenant must allow the clusters of the namespaces that stay as they are.
     let used: [String] = namespaces.filter { mesh.view(of: $0) == nil }.flatMap(region.destinations)
     var pruned: TenantInfo = revoked
     pruned.allowedClusters.removeAll { !wanted.allowedClusters.contains($0) && !used.contains($0) && $0 != region.name }
-    if pruned != revoked { plan.remove(.narrowTenants, try change("reduce", from: revoked, to: pruned)) }
+    if pruned != revoked { plan.narrow(.narrowTenants, try change("reduce", from: revoked, to: pruned)) }
     try compareDenyList(&plan)
   }
 

@@ -6,6 +6,7 @@ import MeshOperations
 struct StoringMesh {
   var us = StoringRegion("us")
   var eu = StoringRegion("eu")
+  var purpose: ApplyPurpose = .apply
 
   static func file(_ namespaces: String, tenant: String = "", links: String = "[{ between: [us, eu] }]") -> String {
     "regions: { us: {}, eu: {} }\nlinks: \(links)\ntenants: { a: { \(tenant) } }\nnamespaces: { \(namespaces) }"
@@ -31,6 +32,7 @@ struct StoringMesh {
     var operation = ApplyOperation(
       try TopologyFile.parse(applying: text, file: "f").spec(naming: members.clusterName), in: members)
     (operation.prunes, operation.backlogTimeout) = (prunes, .zero)
+    operation.purpose = purpose
     return operation
   }
 }

@@ -79,7 +79,6 @@ import Testing
   @Test func applyIgnoresThem() throws {
     let text: String = "regions: { us: { settings: { clusterName: x } } }\nsettings: { a: bad }"
     let topology: Topology = try TopologyFile.parse(applying: text, file: "mesh.yaml")
-    #expect(!topology.hasDeclarations)
     #expect(try topology.spec().members.count == 1)
   }
 }
