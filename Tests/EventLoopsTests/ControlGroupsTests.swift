@@ -33,6 +33,16 @@ import Testing
     #expect(container.cpuQuota == 1.5)
   }
 
+  @Test func theSmallestKindOfMemoryLimitApplies() {
+    #expect(groups("0::/\n", ["memory.max": "max\n", "memory.high": "512\n"]).memoryLimit == 512)
+    #expect(groups("0::/\n", ["memory.max": "256\n", "memory.high": "512\n"]).memoryLimit == 256)
+    let files: [String: String] = [
+      "memory/memory.limit_in_bytes": "9223372036854771712\n",
+      "memory/memory.stat": "cache 1\nhierarchical_memory_limit 512\ntotal_cache 1\n",
+    ]
+    #expect(groups("5:memory:/docker/abc\n", files).memoryLimit == 512)
+  }
+
   @Test func unlimitedGroupsHaveNoLimit() {
     let free = groups(
       "0::/\n3:cpu:/\n",

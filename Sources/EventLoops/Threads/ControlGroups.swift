@@ -22,9 +22,14 @@ struct ControlGroups {
 
   /// The memory limit in bytes. Nil if there is no limit.
   var memoryLimit: Int? {
-    directories(of: "memory").compactMap { directory, isUnified in
-      words(directory + (isUnified ? "/memory.max" : "/memory.limit_in_bytes")).first.flatMap { Int($0) }
-    }.filter { $0 > 0 }.min()
+    directories(of: "memory").flatMap { directory, isUnified -> [Substring] in
+      if isUnified { return words(directory + "/memory.max") + words(directory + "/memory.high") }
+      // It includes the ancestors that a container cannot see.
+      let inherited: ArraySlice<Substring> = words(directory + "/memory.stat").drop {
+        $0 != "hierarchical_memory_limit"
+      }
+      return words(directory + "/memory.limit_in_bytes") + Array(inherited.dropFirst().prefix(1))
+    }.compactMap { Int($0) }.filter { $0 > 0 }.min()
   }
 
   private func words(_ path: String) -> [Substring] { read(path).split { $0 == " " || $0 == "\n" } }
