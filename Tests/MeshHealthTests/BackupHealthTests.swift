@@ -39,6 +39,14 @@ import Testing
     #expect(lag(idle).verdict() == .ok)
   }
 
+  @Test func otherRegionsSeeOnlyReplicatedNamespaces() {
+    var own = status([backup("a/b", age: 1), backup("a/local", age: 1)])
+    own.restoring = ["a/local"]
+    own.namespaces = [NamespaceState(namespace: "a/b")]
+    #expect(own.forOtherRegions.backups?.map(\.namespace) == ["a/b"])
+    #expect(own.forOtherRegions.restoring == nil)
+  }
+
   @Test func holesAndDamageAreReportedWhateverTheAge() {
     var recent = backup(age: 1)
     func row() -> DoctorRow? { DoctorRow.all(in: HealthFacts(lag(recent))).first { $0.check == "backup" } }

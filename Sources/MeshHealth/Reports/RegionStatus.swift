@@ -95,6 +95,18 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package func holding(of origin: OriginID) -> OriginHolding? { origins.first { $0.origin == origin } }
   package func contact(with origin: OriginID) -> SourceContact? { contacts.first { $0.origin == origin } }
 
+  /// What other regions are sent. The backups and restores of namespaces that are not replicated stay in this region.
+  package var forOtherRegions: RegionStatus {
+    guard backups != nil || restoring != nil else { return self }
+    let replicated: Set<String> = Set(namespaces.map(\.namespace))
+    var status: RegionStatus = self
+    status.backups?.removeAll { !replicated.contains($0.namespace) }
+    status.restoring?.removeAll { !replicated.contains($0) }
+    if status.backups?.isEmpty == true { status.backups = nil }
+    if status.restoring?.isEmpty == true { status.restoring = nil }
+    return status
+  }
+
   /// The JSON for a link, within ``maximumSize``. History is dropped first, then the namespaces with the least lag.
   package func encoded() throws -> [UInt8] {
     var status = self

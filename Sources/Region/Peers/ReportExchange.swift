@@ -33,7 +33,7 @@ final class ReportExchange: Sendable {
   }
 
   /// Sets the status that is sent from now on.
-  func update(_ status: RegionStatus) { state.withLockedValue { $0.own = (status, .now()) } }
+  func update(_ status: RegionStatus) { state.withLockedValue { $0.own = (status.forOtherRegions, .now()) } }
 
   /// Answers the reports of other regions.
   /// - Parameter refresh: builds a new status and passes it to ``update(_:)``.
