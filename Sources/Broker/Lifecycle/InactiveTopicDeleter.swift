@@ -37,7 +37,7 @@ final class InactiveTopicDeleter: Sendable {
     Task(on: loaded.eventLoop) { [self] in
       if case .persistent(let topic) = loaded { return await deleteInactive(topic) }
       await context.logger.attempt("delete \(loaded.name)", level: .debug) {
-        try await deleter.deleteTopic(loaded.name, force: false)
+        try await deleter.deleteTopic(loaded.name, .forsaken)
       }
     }
   }

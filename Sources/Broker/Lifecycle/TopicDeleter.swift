@@ -72,7 +72,7 @@ public final class TopicDeleter: Sendable {
         try await topic.requireDeletable()
       }
       await directory.remove(name) { await $0.close() }
-      return
+      return try await removeRecords(of: name, end)
     }
     try await context.policies.requireUnprotected(name.namespace, to: "delete topic \(name)")
     if end != .forsaken {
@@ -91,13 +91,27 @@ public final class TopicDeleter: Sendable {
       try await localDeletions.record([name])
     }
     try await removeTopic(name)
-    if name.partition == nil {
-      try await context.schemas.remove(name)
-      // Other regions may use it still, and would not tell again what holds everywhere.
-      await context.logger.attempt("delete the policies of \(name)") {
-        try await context.policies.deleteTopicPolicies(name, keepingGlobal: end == .forsaken)
+    try await removeRecords(of: name, end)
+  }
+
+  private func removeRecords(of name: TopicName, _ end: TopicEnd) async throws {
+    guard name.partition == nil else { return }
+    try await removeSchemas(of: name)
+    // Other regions may use it still, and would not tell again what holds everywhere.
+    await context.logger.attempt("delete the policies of \(name)") {
+      try await context.policies.deleteTopicPolicies(name, keepingGlobal: end == .forsaken)
+    }
+  }
+
+  /// A non-persistent topic shares the schemas of the persistent one with its name, whose stored messages need them.
+  private func removeSchemas(of name: TopicName) async throws {
+    if !name.isPersistent {
+      let stored: TopicName = try TopicName(domain: .persistent, namespace: name.namespace, localName: name.localName)
+      guard try await !catalog.exists(stored), try await context.policies.storedPartitions(of: stored) == nil else {
+        return
       }
     }
+    try await context.schemas.remove(name)
   }
 
   /// Deletes a partitioned topic with all its partitions. Without `force`, connected clients, a backlog and replication
@@ -225,7 +239,7 @@ public final class TopicDeleter: Sendable {
       try await removeTopic(partition)
     }
     try check()
-    try await context.schemas.remove(name)
+    try await removeSchemas(of: name)
     try check()
     // A deletion in all regions removes the policies itself.
     if try await context.loader.deletions.refresh(name)?.nextLocal == nil {
