@@ -259,7 +259,7 @@ roll_cluster() { # region
   start_renewal "$1"
   roll_members "$1" $(members etcd)
   # Nothing else can start during a space alarm.
-  quietly with_store etcd clear-alarm || fail "$1: etcd is full; raise ETCD_QUOTA_BYTES, and run the command again"
+  quietly with_store etcd clear-alarm || fail "$1: etcd has an alarm; if it is full, raise ETCD_QUOTA_BYTES, and run the command again"
   roll_members "$1" $(members "bookie broker proxy")
   expect_members "$1"
   has_tools "$image" || ! with_store members list | grep "accepts revoked tokens" >&2 ||

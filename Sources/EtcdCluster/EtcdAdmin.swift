@@ -11,6 +11,11 @@ package actor EtcdAdmin {
   private typealias Endpoint = EtcdConfiguration.Endpoint
   private typealias Answer = Result<WireStatus, EtcdError>
 
+  private enum Alarm: Int32 {
+    case space = 1
+    case corruption = 2
+  }
+
   private let configuration: EtcdConfiguration
   private var clients: [Endpoint: GRPCClient] = [:]
   /// Where each member answered in the last view, by its ID.
@@ -77,6 +82,7 @@ package actor EtcdAdmin {
     var request = WireMemberRemove()
     request.id = UInt64(member.id, radix: 16) ?? 0
     try await changeMembers("Cluster/MemberRemove", request, avoiding: member.id, isDoneIf: "not found")
+    addresses[member.id] = nil
     do { try await add(peerURLs: member.peerURLs, avoiding: member.id) } catch {
       throw EtcdError(
         "removed \(member.name), but failed to add it again: \(error); empty its data directory, and start it with `meridian etcd run`"
@@ -125,13 +131,38 @@ package actor EtcdAdmin {
         )
       }
     }
+    for id in try await members(with: .space) { try await disarm(.space, of: id) }
+  }
+
+  /// What to do about each corruption alarm.
+  package func corruptionRemedies(in view: EtcdView) async throws -> [String] {
+    try await members(with: .corruption).map { id -> String in
+      if let name = view.member(withID: id)?.name {
+        return "member \(name) has damaged data; run `meridian etcd replace \(name)`, and restart it"
+      }
+      return id == 0
+        ? "etcd has not identified the damaged member; restore the metadata from a backup"
+        : "the damaged member has been replaced; run `meridian etcd clear-alarm`"
+    }
+  }
+
+  /// Disarms the corruption alarms of members that have left the cluster, which etcd would keep forever.
+  package func disarmReplacedMembers(in view: EtcdView) async throws {
+    for id in try await members(with: .corruption) where id != 0 && view.member(withID: id) == nil {
+      try await disarm(.corruption, of: id)
+    }
+  }
+
+  private func members(with alarm: Alarm) async throws -> [UInt64] {
     let list: WireAlarmList = try await call(
       "Maintenance/Alarm", WireAlarmRequest(), at: anyMember(), timeout: .seconds(10))
-    for alarm in list.alarms where alarm.kind == 1 {
-      var request = WireAlarmRequest()
-      (request.action, request.memberID, request.kind) = (2, alarm.memberID, alarm.kind)
-      let _: WireEmpty = try await call("Maintenance/Alarm", request, at: anyMember(), timeout: .seconds(10))
-    }
+    return list.alarms.filter { $0.kind == alarm.rawValue }.map(\.memberID)
+  }
+
+  private func disarm(_ alarm: Alarm, of id: UInt64) async throws {
+    var request = WireAlarmRequest()
+    (request.action, request.memberID, request.kind) = (2, id, alarm.rawValue)
+    let _: WireEmpty = try await call("Maintenance/Alarm", request, at: anyMember(), timeout: .seconds(10))
   }
 
   private func quota(at endpoint: Endpoint) async throws -> Double? {

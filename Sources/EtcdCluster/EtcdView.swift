@@ -71,6 +71,8 @@ package struct EtcdView: Encodable, Equatable, Sendable {
     }.first
   }
 
+  func member(withID id: UInt64) -> EtcdMember? { members.first { $0.id == String(id, radix: 16) } }
+
   package func member(named name: String) throws(EtcdError) -> EtcdMember {
     let found: [EtcdMember] = members.filter { member in
       [member.name, member.id].contains(name) || member.name.prefix { $0 != "." && $0 != ":" } == name

@@ -73,7 +73,7 @@ struct MemberChecks {
         .etcd, .critical, of: subject, "etcd has raised the alarm \(alarm), and refuses writes",
         remedy: alarm == "NOSPACE"
           ? "Run `meridian etcd clear-alarm`, or raise etcd's quota."
-          : "Restore the metadata from a backup into a new etcd cluster.")
+          : "Run `meridian etcd members`, which shows the member to replace.")
     }
     if let problem = list.etcdProblem {
       all.append(

@@ -26,7 +26,8 @@ struct EtcdCommand: AsyncParsableCommand {
     @OptionGroup var tables: TableOptions = TableOptions(Self.table)
 
     func run() async throws {
-      let view: EtcdView = try await store.etcd().view()
+      let etcd: EtcdAdmin = try store.etcd()
+      let view: EtcdView = try await etcd.view()
       if json { return try JSONOutput.print(view) }
       var table: Table = Self.table
       for member in view.members {
@@ -37,7 +38,11 @@ struct EtcdCommand: AsyncParsableCommand {
       }
       table.print(tables.layout)
       if view.hasSpaceAlarm { Output.line("Alarm NOSPACE: run `meridian etcd clear-alarm`, or raise the quota.") }
-      if view.hasCorruptionAlarm { Output.line("Alarm CORRUPT: restore the metadata from a backup.") }
+      guard view.hasCorruptionAlarm else { return }
+      let remedies: [String]? = try? await etcd.corruptionRemedies(in: view)
+      for remedy in remedies ?? ["failed to ask etcd which member is damaged; repeat this when it has a quorum"] {
+        Output.line("Alarm CORRUPT: \(remedy).")
+      }
     }
   }
 
@@ -56,9 +61,12 @@ struct EtcdCommand: AsyncParsableCommand {
     func run() async throws {
       let etcd: EtcdAdmin = try store.etcd()
       ProgressLine.begin("Replacing the member", json: false)
-      let view: EtcdView = try await etcd.view()
-      try await etcd.replace(view.member(named: member), in: view)
+      var view: EtcdView = try await etcd.view()
+      let replaced: EtcdMember = try view.member(named: member)
+      try await etcd.replace(replaced, in: view)
       Output.line("\(member) has a new identity, and rejoins at its next start")
+      view.members.removeAll { $0.id == replaced.id }
+      if view.hasCorruptionAlarm { try await clearCorruptionAlarm(etcd, in: view) }
     }
   }
 
@@ -74,14 +82,17 @@ struct EtcdCommand: AsyncParsableCommand {
 
   struct ClearAlarm: AsyncParsableCommand {
     static let configuration: CommandConfiguration = .verb(
-      "clear-alarm", "End a space alarm; if needed, first discard etcd's history and defragment.",
+      "clear-alarm",
+      "End a replaced member's corruption alarm, or a space alarm; that can discard etcd's history and defragment.",
       example: "etcd clear-alarm \(example)")
 
     @OptionGroup var store: StoreOptions
 
     func run() async throws {
       let etcd: EtcdAdmin = try store.etcd()
-      guard try await etcd.view().hasSpaceAlarm else { return Output.line("etcd has no space alarm") }
+      let view: EtcdView = try await etcd.view()
+      if view.hasCorruptionAlarm { try await clearCorruptionAlarm(etcd, in: view) }
+      guard view.hasSpaceAlarm else { return Output.line("etcd has no space alarm") }
       do { try await etcd.disarmSpaceAlarm() } catch {
         try await etcd.compact()
         try await defragment(etcd)
@@ -113,6 +124,13 @@ struct EtcdCommand: AsyncParsableCommand {
   }
 
   private static func size(_ bytes: Int64) -> String { Humanize.bytes(Double(bytes)) }
+
+  private static func clearCorruptionAlarm(_ etcd: EtcdAdmin, in view: EtcdView) async throws {
+    try await etcd.disarmReplacedMembers(in: view)
+    let remedies: [String] = try await etcd.corruptionRemedies(in: view)
+    guard remedies.isEmpty else { throw CommandFailure(lines: ["etcd still has the alarm CORRUPT:"] + remedies) }
+    Output.line("the corruption alarm is cleared")
+  }
 
   private static func defragment(_ etcd: EtcdAdmin) async throws {
     ProgressLine.begin("Defragmenting", json: false)

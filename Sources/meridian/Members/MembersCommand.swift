@@ -27,7 +27,10 @@ struct MembersCommand: AsyncParsableCommand {
 
     func run() async throws {
       var list: MemberList = try await options.withMembers { try await $0.list() }
-      let unread: [String] = [list.etcdProblem, list.metadataProblem].compactMap { $0 }
+      // Some etcd releases show their status only to root, which says nothing about the region's health.
+      let isDenied: Bool = list.etcdProblem?.hasPrefix(MemberList.denied) == true
+      if isDenied { Output.note("Warning: etcd's members are not listed or checked: \(list.etcdProblem ?? "")\n") }
+      let unread: [String] = [isDenied ? nil : list.etcdProblem, list.metadataProblem].compactMap { $0 }
       let isWhole: Bool = list.shortages.isEmpty && list.members.allSatisfy { $0.state == .up }
       if down { list.members.removeAll { !$0.isDown } }
       if options.remote.json {
