@@ -100,7 +100,7 @@ public enum AdminErrorCode: String, CaseIterable, Codable, Sendable {
       )
     case .clusterInUse: (412, "The cluster cannot be deleted because a tenant or namespace lists it.")
     case .topicTerminated: (412, "The topic is terminated and accepts no more messages.")
-    case .namespaceProtected: (412, "The deletion is refused because the namespace is protected.")
+    case .namespaceProtected: (412, "The deletion or termination is refused because the namespace is protected.")
     case .tooLarge: (413, "The request body or the response would exceed a size limit.")
     case .unprocessable: (422, "The request is well formed but cannot be applied.")
     case .topicReplicated: (422, "The topic cannot be deleted because it is replicated to other regions.")

@@ -62,6 +62,7 @@ extension Subscription {
     do {
       await eventLoop.perform {
         self.cursor.rewind(to: position)
+        self.cursor.undoTruncation()
         self.forgetIntents()
         CompactedStart.set(CompactedStart.position(for: .at(wanted), in: self.log), of: self.cursor)
         self.replica?.wasReset(nowMs: self.wallClockMs())

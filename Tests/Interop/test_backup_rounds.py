@@ -92,7 +92,7 @@ def test_a_residency_rule_stops_the_rounds(broker, vault, name):
     assert "problem" not in covered(admin, name)
     broker.admin("POST", f"namespaces/{name}/residencyDeny", ["standalone"])
     eventually(lambda: "denies" in status(admin, name)["problem"])
-    assert "residency rule" in vault.run("restore", "--into", f"{name}-copy", "--yes", "--admin-url", admin, code=1)
+    assert "that region wrote the backup" in vault.restore(admin, f"{name}-copy")
 
 
 def test_an_outage_beyond_the_limit_leaves_a_hole(broker, vault, name, tmp_path):

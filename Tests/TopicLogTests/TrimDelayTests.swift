@@ -39,6 +39,15 @@ import Testing
     try await log.close()
   }
 
+  @Test func needingOneLedgerCancelsTheWholeTruncation() {
+    var delay = TrimDelay()
+    delay.truncate(through: 3)
+    _ = delay.observe(released: [1, 2, 3], nowMs: 0)
+    #expect(delay.truncatedLedger == 3)
+    _ = delay.observe(released: [1, 2], nowMs: 1)
+    #expect(delay.truncatedLedger == -1)
+  }
+
   @Test func storesNothingWithoutProtection() throws {
     var (delay, record) = (TrimDelay(), TopicRecord())
     delay.truncate(through: 7)

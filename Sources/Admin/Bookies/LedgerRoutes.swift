@@ -23,7 +23,7 @@ struct LedgerRoutes {
     routes.delete("\(base)/delete", needs: .operate) { request in
       let id = try await services.ledger(in: request)
       let operations = try services.operations
-      _ = try await operations.show(id)
+      try await operations.requireUnprotected(operations.show(id))
       guard let confirmation = request.query["confirm"] else {
         throw AdminFailure(400, "Deleting ledger \(id) permanently loses its entries; add confirm=\(id) to proceed")
       }

@@ -15,10 +15,20 @@ extension AdminServices {
   /// A revocation. A superuser's fits even if tenant admins have filled the namespace's record.
   func revocation(_ request: AdminRequest, of key: PolicySyncKey? = nil) throws -> PolicyEdit {
     var edit: PolicyEdit = try key.map { try request.edit(of: $0) } ?? PolicyEdit()
-    if configuration.doorkeeper.allows(Permission(.operate), of: request.principal, by: policies) {
-      edit.room = .superuser
-    }
+    if isSuperuser(request) { edit.room = .superuser }
     return edit
+  }
+
+  func isSuperuser(_ request: AdminRequest) -> Bool {
+    configuration.doorkeeper.allows(Permission(.operate), of: request.principal, by: policies)
+  }
+
+  /// Only a superuser's rule can stop a backup.
+  func stoppedBackupWarning(in namespace: NamespaceName) async throws -> String? {
+    let stored: NamespacePolicies = try await policies.policies(for: namespace)
+    let reason: String? = stored.backup?.residencyRefusal(
+      stored, limits: policies.cachedLimits(for: namespace), local: localCluster)
+    return reason.map { "The backup of \(namespace) has stopped: \($0)" }
   }
 
   func authorizeCreation(with body: NamespacePolicies, _ request: AdminRequest) throws {

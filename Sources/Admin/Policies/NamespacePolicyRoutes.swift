@@ -46,7 +46,9 @@ struct NamespacePolicyRoutes {
           return .noContent
         default: break
         }
-        try await policies.updateNamespace(try request.namespace, request.edit(of: key)) {
+        var edit: PolicyEdit = try request.edit(of: key)
+        edit.mayStopBackup = services.isSuperuser(request)
+        try await policies.updateNamespace(try request.namespace, edit) {
           try endpoint.set(&$0, request, cluster)
           if let offload { $0.offloadPolicies = offload }
           $0.alignOffloadPolicy(changedAt: endpoint.path)
@@ -58,6 +60,9 @@ struct NamespacePolicyRoutes {
         if endpoint.path == "retention" { return try await services.quotaOrRetentionChanged(in: request.namespace) }
         if endpoint.path == "residencyDeny" {
           warning = services.warning(denying: try await policies.policies(for: request.namespace).residencyDeny)
+          if let stopped = try await services.stoppedBackupWarning(in: request.namespace) {
+            warning = warning.map { "\(stopped). \($0)" } ?? stopped
+          }
         }
         if endpoint.path.hasPrefix("offload") {
           warning = try await services.offloadPolicyChanged(in: request.namespace)
@@ -129,8 +134,9 @@ struct NamespacePolicyRoutes {
     }
     routes.post("\(one)/allowedClusters", needs: .administer) { request in
       try await policies.setAllowedClusters(
-        try request.namespace, request.isBodyEmpty ? [] : try request.json([String].self, "list of clusters"))
-      return .noContent
+        try request.namespace, request.isBodyEmpty ? [] : try request.json([String].self, "list of clusters"),
+        mayStopBackup: services.isSuperuser(request))
+      return .noContent(warning: try await services.stoppedBackupWarning(in: request.namespace))
     }
     routes.post("\(one)/resourcegroup/:group", needs: .administer) { request in
       let group = try request.parameter("group")

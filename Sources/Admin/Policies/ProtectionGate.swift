@@ -32,7 +32,7 @@ package enum ProtectionGate {
     }
   }
 
-  private static func mayBeProtected(_ record: MetadataRecord) -> Bool {
+  static func mayBeProtected(_ record: MetadataRecord) -> Bool {
     guard record.value.first == 0 else { return false }
     let policies: NamespacePolicies? = try? PolicyJSON.decodeStored(
       NamespacePolicies.self, from: record.value, at: record.key)

@@ -44,6 +44,7 @@ struct TopicRoutes {
       if try await services.policies.partitions(of: topic) != nil {
         throw AdminFailure(405, "Termination of a partitioned topic is not allowed: use …/terminate/partitions")
       }
+      try await services.policies.requireUnprotected(topic.namespace, to: "terminate topic \(topic)")
       return try .json(MessageIDBody(try await services.broker.operations.terminateTopic(topic), of: topic))
     }
     routes.post("\(one)/terminate/partitions", needs: .administer) { request in
@@ -51,6 +52,7 @@ struct TopicRoutes {
       guard try await services.broker.creator.partitions(of: topic, allowAutoCreation: false) > 0 else {
         throw AdminFailure(405, "Termination of a non-partitioned topic is not allowed here: use …/terminate")
       }
+      try await services.policies.requireUnprotected(topic.namespace, to: "terminate topic \(topic)")
       var ends: [String: MessageIDBody] = [:]
       try await services.forEachPart(of: topic) { part in
         ends[String(part.partition ?? -1)] = MessageIDBody(
@@ -78,7 +80,10 @@ struct TopicRoutes {
         }
         try await services.broker.operations.truncateTopic(part)
       }
-      return .noContent
+      guard try await services.policies.isProtected(request.namespace) else { return .noContent }
+      return .noContent(
+        warning: "The messages stay readable for the namespace's protection time, and are then deleted. To undo this, "
+          + "run `meridian topics reset-cursor` on any durable subscription of the topic; create one if it has none")
     }
     registerPartitions(&routes, one)
     routes.warning(TopicWarnings(services: services, domain: domain).ofMissingTopic) { registerProperties(&$0, one) }

@@ -122,7 +122,12 @@ package struct RestoreSite: Sendable {
   private func requireWritable(_ policies: NamespacePolicies) throws {
     let local: String = store.localCluster
     guard !ReplicationPlan(namespace: policies, limits: store.cachedLimits(for: namespace), local: local).isLocalDenied
-    else { throw BrokerError(.preconditionFailed, "A residency rule keeps namespace \(namespace) out of \(local)") }
+    else {
+      throw BrokerError(
+        .preconditionFailed,
+        "A residency rule keeps namespace \(namespace) out of \(local): remove the rule, or choose another namespace with --into"
+      )
+    }
     guard store.cachedPolicies(for: namespace) != nil else { return }
     if let refill: RefillOrder = policies.refill { throw BrokerError(.conflict, refill.conflict(in: namespace)) }
     if let active: String = policies.home?.transition?.to ?? policies.home?.region, active != local {

@@ -36,7 +36,8 @@ package struct RestoreOperation: MeshOperation {
   package func plan() async throws -> RestorePlan {
     let series: SeriesReader = try await request.chooseSeries(in: bucket)
     let region = try await RestoreRegion(client, namespace: request.into ?? series.head.series.namespace)
-    try region.requireAllowed(denied: series.head.policies?.residencyDeny ?? [])
+    try region.residency(of: series.head).requireAllowed(
+      in: region.namespace, ignoresAllowedClusters: request.ignoresAllowedClusters)
     guard !request.withGrants || region.existing == nil else {
       throw BackupError(.invalid, "--with-grants needs a new namespace, but \(region.namespace) already exists")
     }

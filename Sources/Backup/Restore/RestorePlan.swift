@@ -39,7 +39,7 @@ package struct RestorePlan: OperationPlan {
           try $0.record()
         })
     }
-    let denied: [String] = reader.series.head.policies?.residencyDeny ?? []
+    let denied: [String] = target.residency(of: reader.series.head).denied
     namespacePolicies = isNew ? try policies.forNamespace(target.namespace, denied: denied) : nil
     let options: [String] = [series.id, "\(scope.sinceMs ?? -1)", "\(request.withGrants)"]
     order = RestoreOrder(
@@ -132,8 +132,8 @@ package struct RestorePlan: OperationPlan {
   }
 
   private var limits: [Finding] {
-    var findings: [Finding] = []
-    let denied: [String] = Set(reader.series.head.policies?.residencyDeny ?? []).subtracting(
+    var findings: [Finding] = target.residency(of: reader.series.head).findings
+    let denied: [String] = Set(target.residency(of: reader.series.head).denied).subtracting(
       target.existing?.residencyDeny ?? []
     ).sorted()
     if !denied.isEmpty {

@@ -29,15 +29,9 @@ struct RestoreRegion: Sendable {
     hasAgeQuota = own != nil || defaultSeconds ?? 0 > 0
   }
 
-  /// Restored topics replicate as an existing namespace does.
-  func requireAllowed(denied: [String]) throws {
-    let reached: [String] =
-      existing.map { own in own.replicationClusters.filter { !own.residencyDeny.contains($0) } } ?? []
-    guard let region: String = ([name] + reached).first(where: denied.contains) else { return }
-    throw BackupError(
-      .invalid,
-      "a residency rule in the backup denies region \(region)"
-        + (region == name ? ": restore in another region" : ", to which \(namespace) replicates: use a new namespace"))
+  func residency(of head: Manifest) -> SavedResidency {
+    SavedResidency(
+      saved: head.policies ?? NamespacePolicies(), source: head.series.region, target: name, existing: existing)
   }
 
   private static func policies(of name: NamespaceName, in client: AdminClient) async throws -> NamespacePolicies? {

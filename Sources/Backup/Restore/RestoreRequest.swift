@@ -12,6 +12,7 @@ package struct RestoreRequest: Sendable {
   package var topics: [String] = []
   /// By default the namespace that was backed up.
   package var into: NamespaceName?
+  package var ignoresAllowedClusters: Bool = false
   package var withGrants: Bool = false
   /// Whether to leave out messages whose own region list excludes the target, instead of refusing.
   package var omitsRestricted: Bool = false

@@ -97,6 +97,7 @@ extension PolicyStore {
       try policies.check(insteadOf: present)
       if policies.relay != present.relay { try requireNoWitness(in: policies.relay) }
       try policies.requireRegionsForQuorum(insteadOf: present, in: localCluster)
+      if !edit.mayStopBackup { try policies.requireBackupContinues(after: present, in: localCluster) }
       old = present
       new = policies
       return policies.stamped(after: present, edit, in: localCluster, nowMs: syncClock.nowMs)
@@ -114,8 +115,12 @@ extension PolicyStore {
 
   /// Replaces the allowed clusters; unless empty, they must contain the replication clusters of the namespace
   /// (`badRequest`) and of its topics (`conflict`).
-  public func setAllowedClusters(_ namespace: NamespaceName, _ clusters: [String]) async throws {
-    try await updateNamespace(namespace) { policies in
+  public func setAllowedClusters(_ namespace: NamespaceName, _ clusters: [String], mayStopBackup: Bool = false)
+    async throws
+  {
+    var edit = PolicyEdit()
+    edit.mayStopBackup = mayStopBackup
+    try await updateNamespace(namespace, edit) { policies in
       let before = exchange(&policies.allowedClusters, with: unique(clusters))
       try requireNoWitness(among: clusters)
       for cluster in policies.allowedClusters where cachedCluster(cluster) == nil {

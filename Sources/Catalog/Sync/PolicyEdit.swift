@@ -7,6 +7,7 @@ package struct PolicyEdit: Sendable {
   package var isLocal: Bool
   /// How large the change may make the record; nil to judge by what it changes.
   package var room: RecordRoom?
+  package var mayStopBackup: Bool = false
 
   package init(_ key: PolicySyncKey? = nil, isLocal: Bool = false) { (self.key, self.isLocal) = (key, isLocal) }
 }

@@ -136,7 +136,7 @@ package struct PolicySyncStore: Sendable {
     for entry in entries {
       let reason: String? =
         entry.stamp.isValid(nowMs: nowMs)
-        ? votersRefusal(of: entry, in: namespace, topic: topic)
+        ? refusal(of: entry, in: namespace, topic: topic)
         : "Policy sync entry \(entry.key.shown) has an invalid timestamp"
       if let reason { invalid.append((key: entry.key, reason: reason)) } else { valid.append(entry) }
     }
@@ -165,14 +165,19 @@ package struct PolicySyncStore: Sendable {
 
   // MARK: Inside
 
-  /// Judged one by one, so that an entry that would break automatic failover does not keep out the others.
-  private func votersRefusal(of entry: PolicyEntry, in namespace: NamespaceName, topic: TopicName?) -> String? {
-    guard topic == nil, let rules = store.voterGuards[namespace], let old = store.cachedPolicies(for: namespace),
+  /// Judged one by one, so that an entry that would break automatic failover or stop a backup does not keep out the others.
+  /// An entry does not show whether a superuser made it.
+  private func refusal(of entry: PolicyEntry, in namespace: NamespaceName, topic: TopicName?) -> String? {
+    guard topic == nil, let old = store.cachedPolicies(for: namespace),
       entry.key == "replicationQuorum" || entry.key == "residencyDeny"
     else { return nil }
     var merged: SyncedRecord<NamespacePolicies> = old.synced(in: cluster)
     _ = merged.merge([entry])
-    do { try rules.check(NamespacePolicies(merged), insteadOf: old) } catch { return error.reason }
+    let new = NamespacePolicies(merged)
+    do {
+      try store.voterGuards[namespace]?.check(new, insteadOf: old)
+      try new.requireBackupContinues(after: old, in: cluster)
+    } catch { return error.reason }
     return nil
   }
 
@@ -201,7 +206,9 @@ package struct PolicySyncStore: Sendable {
       guard let present, present.isBeingDeleted != true else { throw PolicyStore.missing(namespace) }
       var synced = present.synced(in: cluster)
       try change(&synced)
-      return NamespacePolicies(synced)
+      let changed = NamespacePolicies(synced)
+      try changed.requireBackupContinues(after: present, in: cluster)
+      return changed
     }
   }
 

@@ -11,8 +11,10 @@ enum ProtectionVerbs {
     static let configuration: CommandConfiguration = CommandConfiguration(
       commandName: "protect", abstract: "Refuse deletions in a namespace, and delay trimming.",
       discussion: """
-        Its topics, schemas and compacted views, the namespace and its tenant can no longer be deleted in this region. \
-        Subscriptions can. To undo a wrong TTL, retention, truncation or cleared backlog, correct the policy and run \
+        Its topics, ledgers, schemas and compacted views, the namespace and its tenant can no longer be deleted in this \
+        region. Subscriptions can. Topics cannot be terminated.
+
+        To undo a wrong TTL, retention, truncation or cleared backlog, correct the policy and run \
         `meridian topics reset-cursor` within the --keep time.
 
         Protected data is kept even if a disk fills, so the command estimates its size. It needs a superuser, and \
@@ -23,8 +25,16 @@ enum ProtectionVerbs {
     @OptionGroup var target: NamespaceTarget
     @Option(help: "How long messages stay after they could have been trimmed, such as 24h or 7d.")
     var keep: KeepTime
+    @OptionGroup var shortening: ShorterPeriod
 
     func run(_ session: AdminSession) async throws {
+      let present: JSONValue = try await session.send(.get("\(target.path)/protection"))
+      if case .integer(let seconds) = present["keepSeconds"], keep.seconds > 0, keep.seconds < seconds {
+        try await shortening.announce(
+          fromMs: NamespaceProtection(keepSeconds: seconds).keepMs, toMs: keep.seconds * 1000,
+          loss: "Messages that became trimmable more than \(Humanize.seconds(Double(keep.seconds))) ago will be deleted"
+        )
+      }
       try await session.send(.post("\(target.path)/protection", .object(["keepSeconds": .integer(keep.seconds)])))
       var report: Report = Report(keepSeconds: keep.seconds)
       do {

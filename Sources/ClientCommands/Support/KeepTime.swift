@@ -9,6 +9,7 @@ package struct KeepTime: InputArgument {
     if let number = UInt(argument) {
       throw InputError("\(number) is missing a unit", write: "\(number)d or \(number)h")
     }
+    try DurationText.refuseAmbiguousMonths(argument)
     ms = Int64(try DurationText.read(argument, bareNumber: .refused) / .milliseconds(1))
   }
 

@@ -82,6 +82,19 @@ public enum DurationText {
 }
 
 extension DurationText {
+  /// For a period after which data is deleted: `1M` would be read as a minute.
+  package static func refuseAmbiguousMonths(_ text: String) throws(InputError) {
+    var rest: Substring = text.trimmed.drop { $0 == "+" }
+    while let part = Quantity(from: &rest) {
+      if part.unit == "M" {
+        let days: String = part.times(30).map { "\($0)d" } ?? "days"
+        throw InputError(
+          "the M in \(text.shown) could mean minutes or months",
+          write: "\(part.number)m for minutes, or \(days) for months")
+      }
+    }
+  }
+
   /// Reads a duration that has no fraction of a second.
   package static func wholeSeconds(_ text: String) throws(InputError) -> Int64 {
     let (seconds, rest) = try read(text).components

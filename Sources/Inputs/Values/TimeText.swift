@@ -16,7 +16,7 @@ public enum TimeText {
     if skip(&rest, ":") {
       guard let seconds = number(&rest) else { throw InputError("invalid time \(text.shown)", write: forms) }
       second = seconds
-      if skip(&rest, ".") {
+      if skip(&rest, ".,") {
         let digits = rest.prefix { $0.isDigit }
         rest = rest.dropFirst(digits.count)
         // The fourth digit decides whether the third is rounded up.
@@ -41,9 +41,9 @@ public enum TimeText {
     return Int64((minutes * 60 + second) * 1000 + milliseconds)
   }
 
-  /// `Z`, `+02:00`, `+0200` or `+02` in minutes.
+  /// `Z`, `UTC`, `+02:00`, `+0200` or `+02` in minutes.
   private static func offset(_ text: Substring) -> Int? {
-    if text == "Z" || text == "z" { return 0 }
+    if ["z", "utc"].contains(text.lowercased()) { return 0 }
     var rest = text
     let isWest = rest.first == "-"
     guard skip(&rest, "+-"), let hours = number(&rest, 2...2), hours <= 18 else { return nil }

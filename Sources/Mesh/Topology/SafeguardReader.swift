@@ -48,6 +48,9 @@ struct SafeguardReader {
   private func amount(_ name: String, or field: String, in given: [String: YAMLNode], example: String) throws
     -> JSONValue?
   {
+    for key in [name, field] where name == "keep" {
+      if let node = given[key] { try nodes.value(node, key, DurationText.refuseAmbiguousMonths) }
+    }
     let reader = PolicyValueReader(nodes: nodes)
     guard let node = given[name] else { return try given[field].map { try reader.number($0, named: field, as: field) } }
     guard given[field] == nil else { throw nodes.fail(node, "`\(name)` is also set by `\(field)`; remove one of them") }

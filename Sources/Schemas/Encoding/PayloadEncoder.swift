@@ -79,7 +79,7 @@ private struct Instant {
   init(_ text: String) throws(InputError) {
     // `TimeText` rounds to milliseconds, so the fraction is read here.
     var whole: String = text
-    if let point = text.firstIndex(of: ".") {
+    if let point = text.firstIndex(where: { $0 == "." || $0 == "," }) {
       let digits: Substring = text[point...].dropFirst().prefix { $0.isASCII && $0.isNumber }
       nanoseconds = Int64("\(digits)000000000".prefix(9)) ?? 0
       if !digits.isEmpty { whole.replaceSubrange(digits.startIndex..<digits.endIndex, with: "0") }

@@ -433,6 +433,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     let subscription = try require(revision)
     // The cursor never jumps forward: an entry that the other region was not meant to have stays unacknowledged.
     cursor.rewind(to: inView ?? min(last, cursor.markDelete).advanced(by: 1))
+    cursor.undoTruncation()
     CompactedStart.set(inView, of: cursor)
     replace(ReplicaRecord(generation, start: start, anchor: cursor.markDelete))
     subscription.disconnectAll(.seek)

@@ -257,6 +257,14 @@ public final class TopicCursor: @unchecked Sendable {
     saveSoon()
   }
 
+  /// Cancels a truncation that protection has delayed, unless this is a reader's cursor. ``flush()`` makes that durable.
+  package func undoTruncation() {
+    log.eventLoop.assertInEventLoop()
+    guard isDurable else { return }
+    log.trimmer.undoTruncation()
+    log.trimmer.reviewDelay()
+  }
+
   /// Acknowledges everything up to `position` and replaces the attachment, both or neither; durable when it returns.
   public func setMarkDelete(_ position: Position, attachment: [UInt8]?) async throws {
     try await log.eventLoop.run {
@@ -283,6 +291,7 @@ public final class TopicCursor: @unchecked Sendable {
   public func flush() async throws {
     try await log.eventLoop.run {
       try log.requireOpen()
+      if log.trimmer.isUndoUnsaved { try await log.trimmer.saveUndo() }
       try await saveIfDurable()
     }
   }

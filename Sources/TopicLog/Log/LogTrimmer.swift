@@ -7,6 +7,7 @@ final class LogTrimmer: @unchecked Sendable {
   /// While positive, the log is not trimmed.
   private var trimHolds: Int = 0
   private var isDelayUnsaved: Bool = false
+  private(set) var isUndoUnsaved: Bool = false
   private lazy var trimRounds: SerialRounds = SerialRounds(on: log.eventLoop) { [weak log] in
     try await log?.trimmer.trimNow()
   }
@@ -24,6 +25,18 @@ final class LogTrimmer: @unchecked Sendable {
     let passed: [Int64] = log.chain.trimmable(
       acknowledged: acknowledged(ignoring: nil), floor: nil, retention: .nothing, nowMs: WallClock.nowMs())
     if let last: Int64 = passed.last { log.record.trimDelay.truncate(through: last) }
+  }
+
+  /// Cancels a truncation that protection has delayed.
+  func undoTruncation() {
+    guard log.record.trimDelay.hasMarks, log.record.trimDelay.truncatedLedger >= 0 else { return }
+    log.record.trimDelay.cancelTruncation()
+    (isDelayUnsaved, isUndoUnsaved) = (true, true)
+  }
+
+  func saveUndo() async throws {
+    try await saveRecord()
+    isUndoUnsaved = false
   }
 
   /// A cursor or a policy may need protected ledgers again.
@@ -85,8 +98,12 @@ final class LogTrimmer: @unchecked Sendable {
   /// Holds, floors and the bases of a backup do not restart a delay: they recur, so it might never end.
   private func updateDelay() {
     if log.configuration.protectionMs != nil {
-      let ids: [Int64] = released(floor: nil, ignoring: TopicLog.backupCursorName)
-      if log.record.trimDelay.observe(released: ids, nowMs: WallClock.nowMs()) { isDelayUnsaved = true }
+      // A cancelled truncation changes which ledgers are released.
+      while true {
+        let ids: [Int64] = released(floor: nil, ignoring: TopicLog.backupCursorName)
+        guard log.record.trimDelay.observe(released: ids, nowMs: WallClock.nowMs()) else { return }
+        isDelayUnsaved = true
+      }
     } else if log.record.trimDelay.hasMarks {
       log.record.trimDelay.dropMarks()
       isDelayUnsaved = true

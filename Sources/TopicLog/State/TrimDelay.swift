@@ -29,6 +29,7 @@ struct TrimDelay: Equatable, Sendable {
   }
 
   mutating func truncate(through ledger: Int64) { truncatedLedger = max(truncatedLedger, ledger) }
+  mutating func cancelTruncation() { truncatedLedger = -1 }
 
   /// The ledgers that retention or a truncation gives up, whether or not they are protected.
   func released(
@@ -43,15 +44,15 @@ struct TrimDelay: Equatable, Sendable {
     return truncated.count > due.count ? truncated : due
   }
 
-  /// Starts the delay of newly released ledgers. A ledger that is needed again loses its mark and its truncation, so that
-  /// the next mistake gets the whole delay. Returns whether anything has changed.
+  /// Starts the delay of newly released ledgers. A ledger that is needed again loses its mark, so that the next mistake
+  /// gets the whole delay, and cancels the whole truncation. Returns whether anything has changed.
   mutating func observe(released: [Int64], nowMs: Int64) -> Bool {
     let before: TrimDelay = self
     guard let first: Int64 = released.first, let last: Int64 = released.last else {
       self = TrimDelay()
       return self != before
     }
-    truncatedLedger = min(truncatedLedger, last)
+    if last < truncatedLedger { cancelTruncation() }
     marks.removeAll { $0.lastLedger < first }
     if let index: Int = marks.firstIndex(where: { $0.lastLedger >= last }) {
       marks.removeSubrange((index + 1)...)

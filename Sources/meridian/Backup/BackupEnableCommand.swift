@@ -1,5 +1,6 @@
 import AdminAPI
 import AdminClient
+import Backup
 import Catalog
 import ClientCommands
 import Commands
@@ -49,6 +50,7 @@ struct BackupEnableCommand: AsyncParsableCommand {
   @Option(help: ArgumentHelp("The provider's region of the bucket.", valueName: "name")) var bucketRegion: String?
   @Option(help: ArgumentHelp("File with the store's credentials, at this path on every broker.", valueName: "path"))
   var credentialsFile: PathArgument?
+  @OptionGroup var shortening: ShorterPeriod
   @OptionGroup var admin: AdminOptions
 
   private var policy: BackupPolicy {
@@ -66,10 +68,16 @@ struct BackupEnableCommand: AsyncParsableCommand {
   func run() async throws {
     let region = try BackupRegion(admin, namespace: namespace)
     defer { region.close() }
-    ProgressLine.begin("Checking the store and the key", json: admin.json)
     var policy: BackupPolicy = policy
-    // The default must not shorten the window of a running backup.
-    if keep == nil, let present = try await region.policy() { policy.keepMs = present.keepMs }
+    if let present = try await region.policy() {
+      // The default must not shorten the window of a running backup.
+      if keep == nil { policy.keepMs = present.keepMs }
+      if policy.keepMs < present.keepMs, present.to.isSamePlace(as: policy.to) {
+        let loss: String = Self.loss(in: try await region.status(), keepMs: policy.keepMs)
+        try await shortening.announce(fromMs: present.keepMs, toMs: policy.keepMs, loss: loss)
+      }
+    }
+    ProgressLine.begin("Checking the store and the key", json: admin.json)
     try await region.enable(policy)
     let status: BackupStatus = try await region.status()
     // The backup is enabled even without an estimate.
@@ -91,5 +99,14 @@ struct BackupEnableCommand: AsyncParsableCommand {
       Output.note("warning: the size could not be estimated, because a broker did not answer\n")
     }
     Output.line("To wait until it can be restored: meridian backup status \(status.namespace) --wait")
+  }
+
+  private static func loss(in status: BackupStatus, keepMs: Int64) -> String {
+    let cutMs: Int64 = status.asOfMs - keepMs
+    guard let startMs = status.windowStartMs, startMs < cutMs else {
+      return "Nothing in the backup is that old yet, but deleted topics and messages will expire from it sooner"
+    }
+    return "The times from \(BackupWindow.time(startMs)) to \(BackupWindow.time(cutMs)) will expire from the backup, "
+      + "with the topics and messages that were deleted then"
   }
 }

@@ -46,6 +46,8 @@ struct BackupRestoreCommand: AsyncParsableCommand {
   var series: String?
   @Flag(help: "Give a new namespace the grants of that time, including those that were revoked since.")
   var withGrants: Bool = false
+  @Flag(help: "Restore in a region that is not among the allowed clusters of the namespace that was backed up.")
+  var ignoreAllowedClusters: Bool = false
   @Flag(help: "Leave out the messages whose own region list excludes the region, instead of refusing.")
   var omitRestricted: Bool = false
   @Flag(help: "Restore what each topic has of a time after the window. Transactions may be incomplete.")
@@ -60,6 +62,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     (request.series, request.atMs, request.sinceMs, request.topics) = (series, at?.ms, since?.ms, topic)
     (request.withGrants, request.omitsRestricted, request.isPartial) = (withGrants, omitRestricted, partial)
     request.into = try into.map { try NamespaceName($0.name) }
+    request.ignoresAllowedClusters = ignoreAllowedClusters
     let client: AdminClient = try admin.restoreClient()
     defer { client.close() }
     let operation = RestoreOperation(

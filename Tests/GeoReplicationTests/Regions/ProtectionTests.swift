@@ -91,6 +91,18 @@ import TopicLog
     }
   }
 
+  @Test func aResetAfterTheTruncatedLedgersUndoesTheTruncation() async throws {
+    try await withPair(unloads: true) { pair in
+      let eu = pair.eu.broker
+      try await eu.operations.truncateTopic(topic)
+      try await eu.subscriptions.createSubscription("s", on: topic, at: .latest)
+      try await eu.subscriptions.resetCursor("s", on: topic, toTimestampMs: WallClock.nowMs())
+      try await eu.subscriptions.deleteSubscription("s", on: topic, force: true)
+      try await eu.operations.unloadTopic(topic)
+      #expect(try await hasMessages(in: pair.eu, after: 65))
+    }
+  }
+
   @Test func anInactiveTopicGoesOnlyAfterUnprotect() async throws {
     try await withPair(unloads: true) { pair in
       for region in [pair.us, pair.eu] {

@@ -1,8 +1,6 @@
-import Catalog
-
 extension BackupPolicy {
   /// Why the namespace's messages must not enter the store; nil if they may.
-  func residencyRefusal(_ policies: NamespacePolicies, limits: RegionLimits, local: String) -> String? {
+  package func residencyRefusal(_ policies: NamespacePolicies, limits: RegionLimits, local: String) -> String? {
     var probe: NamespacePolicies = policies
     probe.replicationClusters = [location ?? local]
     let plan = ReplicationPlan(namespace: probe, limits: limits, local: local)
@@ -14,5 +12,16 @@ extension BackupPolicy {
     if plan.residencyDenied.contains(location) { return "a residency rule denies \(location), where the store is" }
     guard plan.withheld[location] != nil else { return nil }
     return "the store is in \(location), which is not among the allowed clusters of the namespace or its tenant"
+  }
+}
+
+extension NamespacePolicies {
+  /// Throws if these rules stop a backup that the earlier ones permit.
+  package func requireBackupContinues(after old: NamespacePolicies, in region: String) throws(PolicyError) {
+    guard let backup, backup.residencyRefusal(old, limits: .unlimited, local: region) == nil,
+      let reason = backup.residencyRefusal(self, limits: .unlimited, local: region)
+    else { return }
+    throw PolicyError(
+      .forbidden, "Only a superuser in \(region) may make this change, because it stops the backup there: \(reason)")
   }
 }
