@@ -10,6 +10,10 @@ struct BackupRoutes {
     let one: String = "/meridian/v1/namespaces/:tenant/:namespace/backup"
     routes.get("/meridian/v1/backups", needs: .operate) { _ in try .json(await services.backups.statuses()) }
     routes.get(one, needs: .administer) { try .json(await services.backups.status(of: $0.namespace)) }
+    routes.post("\(one)/damage", needs: .operate) { request in
+      let damage: FoundDamage = try request.json(FoundDamage.self, "damage report")
+      return try .json(await services.backups.note(damage, in: request.namespace))
+    }
     routes.post("\(one)/round", needs: .operate) { request in
       try await services.backups.requestRound(of: request.namespace)
       return try .json(await services.backups.status(of: request.namespace))

@@ -11,6 +11,9 @@ package struct BackupError: Error, Hashable, CustomStringConvertible {
   package let kind: Kind
   package let description: String
 
+  /// Whether an object is lost, whatever key or release reads it.
+  package var isDamage: Bool { kind == .missing || kind == .damaged }
+
   package init(_ kind: Kind, _ description: String) { (self.kind, self.description) = (kind, description) }
 }
 

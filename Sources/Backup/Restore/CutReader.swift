@@ -19,12 +19,15 @@ struct CutReader: Sendable {
   let series: SeriesReader
   let scope: CutScope
   let loop: any EventLoop
+  /// Nil if damage is an error.
+  var damage: SkippedDamage?
 
   /// Makes every pass but the copy.
   func decide() async throws -> RestoreCut {
     var survey = SeriesSurvey(scope)
     try await forEachIndex(
       from: scope.base.firstManifest, round: { survey.add($0) }, visit: { survey.add($2, of: $0) })
+    damage?.endSurvey()
     var cut = RestoreCut(survey)
     while cut.pass != .copy {
       if let first: Int64 = cut.firstManifest {
@@ -58,7 +61,10 @@ struct CutReader: Sendable {
   }
 
   private func start(_ runs: [(run: SavedRun, seen: Position)], in pack: PackReference) -> Read {
-    Read(runs: runs, task: Task(on: loop) { try await series.store.entries(of: runs.map(\.run), in: pack) })
+    let task: Task<[LogEntries], any Error> = Task(on: loop) {
+      do { return try await series.store.entries(of: runs.map(\.run), in: pack) } catch { throw Self.withRemedy(error) }
+    }
+    return Read(runs: runs, task: task)
   }
 
   private func deliver(_ read: Read, to visit: (SavedRun, LogEntries) async throws -> Void) async throws {
@@ -78,7 +84,8 @@ struct CutReader: Sendable {
     let base: SavedBase = scope.base
     var batch: [(manifest: Manifest, pack: PackReference)] = []
     for owner in [base.firstManifest, nil] {
-      try await series.forEachManifest(from: first, through: owner == nil ? .max : base.lastManifest) { manifest in
+      try await series.forEachManifest(from: first, through: owner == nil ? .max : base.lastManifest, onDamage: skip) {
+        manifest in
         try Task.checkCancellation()
         if owner == nil { round(manifest) }
         for pack in manifest.packs where pack.base == owner {
@@ -93,11 +100,25 @@ struct CutReader: Sendable {
     try await readIndexes(batch, visit)
   }
 
+  private func skip(_ manifest: Int64, _ error: BackupError) throws {
+    guard let damage else { throw Self.withRemedy(error) }
+    try damage.skip(manifest: manifest, error)
+  }
+
+  private static func withRemedy(_ error: any Error) -> any Error {
+    guard let damage = error as? BackupError, damage.isDamage else { return error }
+    return BackupError(damage.kind, "\(damage); --skip-damaged restores the rest")
+  }
+
   private func readIndexes(
     _ batch: [(manifest: Manifest, pack: PackReference)],
     _ visit: (Manifest, PackReference, PackIndex) async throws -> Void
   ) async throws {
-    let indexes: [PackIndex] = try await batch.map(\.pack).concurrentMap { try await series.store.index(of: $0) }
+    // The search for damage has whole packs in memory.
+    let indexes: [PackIndex] = try await batch.concurrentMap(atOnce: damage?.isSurveying == true ? 4 : .max) { item in
+      if let damage { return try await damage.index(of: item.pack, in: item.manifest.number) }
+      do { return try await series.store.index(of: item.pack) } catch { throw Self.withRemedy(error) }
+    }
     for (item, index) in zip(batch, indexes) { try await visit(item.manifest, item.pack, index) }
   }
 }

@@ -34,14 +34,20 @@ package struct RestoreOperation: MeshOperation {
   }
 
   package func plan() async throws -> RestorePlan {
-    let series: SeriesReader = try await request.chooseSeries(in: bucket)
+    var (series, choiceWarning): (SeriesReader, String?) = try await request.chooseSeries(in: bucket)
     let region = try await RestoreRegion(client, namespace: request.into ?? series.head.series.namespace)
+    if request.series == nil, let order = region.unfinished, order.source == bucket.name,
+      !order.id.hasPrefix(series.store.id)
+    {
+      // A failover has changed the default since the restore began.
+      (series, choiceWarning) = (try await SeriesReader(bucket.series(String(order.id.prefix { $0 != " " }))), nil)
+    }
     try region.residency(of: series.head).requireAllowed(
       in: region.namespace, ignoresAllowedClusters: request.ignoresAllowedClusters)
     guard !request.withGrants || region.existing == nil else {
       throw BackupError(.invalid, "--with-grants needs a new namespace, but \(region.namespace) already exists")
     }
-    let warning: String? = request.atMs == nil ? try await series.laterPacksWarning() : nil
+    let warnings: [String?] = request.atMs == nil ? [choiceWarning, try await series.laterPacksWarning()] : []
     var plan: RestorePlan
     do {
       plan = try await self.plan(series, at: request.atMs ?? region.unfinished?.atMs, in: region)
@@ -52,7 +58,8 @@ package struct RestoreOperation: MeshOperation {
       plan = try await self.plan(series, at: timeMs, in: region)
     }
     try await RestoreTarget(client, namespace: region.namespace).check(plan.order)
-    plan.storeWarning = warning
+    plan.storeWarnings = warnings.compactMap { $0 }
+    plan.inbound = try await InboundHistory.read(series, around: plan.atMs)
     return plan
   }
 
@@ -73,7 +80,8 @@ package struct RestoreOperation: MeshOperation {
   }
 
   private func plan(_ series: SeriesReader, at timeMs: Int64?, in region: RestoreRegion) async throws -> RestorePlan {
-    let reader = CutReader(series: series, scope: try scope(of: series, at: timeMs, in: region), loop: loop)
+    var reader = CutReader(series: series, scope: try scope(of: series, at: timeMs, in: region), loop: loop)
+    if request.skipsDamaged { reader.damage = SkippedDamage(in: series, scope: reader.scope) }
     let cut: RestoreCut = try await reader.decide()
     return try RestorePlan(request, of: cut, from: reader, to: region)
   }

@@ -1,4 +1,5 @@
 import Catalog
+import LogModel
 import MeshHealth
 import MeshOperations
 
@@ -12,7 +13,8 @@ package struct RestorePlan: OperationPlan {
   let order: RestoreOrder
   let topics: [RestoredTopic]
   let namespacePolicies: NamespacePolicies?
-  var storeWarning: String?
+  var storeWarnings: [String] = []
+  var inbound: InboundHistory?
   private let target: RestoreRegion
   private let saved: [TopicCut]
   /// The topics that were themselves being restored at that time.
@@ -30,7 +32,7 @@ package struct RestorePlan: OperationPlan {
     unfinished = saved.map(\.name).filter { cut.survey.unfinishedRestore?.holds($0) == true }
     isPartial =
       reader.series.coverage.base(for: scope.atMs) == nil || !unfinished.isEmpty
-      || cut.logs.values.contains { $0.survey.gap != nil }
+      || cut.logs.values.contains { $0.survey.gap != nil } || reader.damage?.losses.isEmpty == false
     topics = try saved.map {
       try RestoredTopic(
         $0.name.moved(to: target.namespace), partitions: $0.partitions, properties: $0.properties,
@@ -52,6 +54,10 @@ package struct RestorePlan: OperationPlan {
   package var namespace: NamespaceName { target.namespace }
   package var atMs: Int64 { order.atMs }
   package var omitsMessages: Bool { cut.logs.values.contains { $0.restrictedEntries > 0 } }
+  /// What `--skip-damaged` leaves out.
+  package var losses: [String] { reader.damage.map { $0.losses + gaps } ?? [] }
+  /// The regions whose messages of that time may not have reached the backup.
+  package var lackedRegions: [String] { inbound?.periods.filter { $0.contains(atMs) }.map(\.origin) ?? [] }
   package var isResumed: Bool { target.unfinished != nil }
   /// An upper estimate, which includes the entries that were trimmed since the base.
   package var bytes: Int64 { cut.logs.values.reduce(0) { $0 + $1.survey.bytes } }
@@ -63,7 +69,8 @@ package struct RestorePlan: OperationPlan {
     let place: String = "\(target.existing == nil ? "new" : "existing") namespace \(namespace)"
     return [
       "Create \(Humanize.counted(topics.count, "topic")) in the \(place), closed to clients: \(names)",
-      "Copy up to \(Humanize.bytes(Double(bytes))) of messages, and \(Humanize.counted(subscriptions, "cursor"))",
+      "Copy up to \(Humanize.bytes(Double(bytes))) of messages, and \(Humanize.counted(subscriptions, "cursor")), "
+        + "with about \(cut.survey.requests) requests to the store",
       "Compare the topics with the backup, compact the tables, and open the topics",
     ]
   }
@@ -71,7 +78,12 @@ package struct RestorePlan: OperationPlan {
   package var findings: [Finding] { laterData + missingData + limits + missingSettings }
 
   private var gaps: [String] {
-    cut.logs.compactMap { id, log in log.survey.gap.map { "\(id.name) after position \($0)" } }.sorted()
+    cut.logs.sorted { $0.key < $1.key }.flatMap { id, log in
+      log.survey.gaps.map { gap in
+        let start: String = gap.lowerBound == .earliest ? "from its start" : "after position \(gap.lowerBound)"
+        return "entries of \(id.name) \(start) through \(gap.upperBound)"
+      }
+    }
   }
 
   private func names(where applies: (LogCut) -> Bool) -> [String] {
@@ -88,6 +100,10 @@ package struct RestorePlan: OperationPlan {
       if let timeMs = deleted[name] {
         throw deletion(of: "topic \(name)", atMs: timeMs, isEverything: named.count == 1)
       }
+      if let loss: String = losses.first {
+        throw BackupError(
+          .invalid, "the readable objects have no topic \(name) at \(time); the backup has lost \(loss)")
+      }
       throw BackupError(.invalid, "the backup has no topic \(name) at \(time): 'meridian backup list' shows deletions")
     }
     if topics.isEmpty, let last = deleted.max(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
@@ -98,8 +114,8 @@ package struct RestorePlan: OperationPlan {
         .invalid,
         "topic \(name) was itself being restored at \(time): choose another time or other topics, or add --partial")
     }
-    if let gap: String = gaps.first, !request.isPartial {
-      throw BackupError(.damaged, "series \(series.id) lacks entries of \(gap): --partial restores the others")
+    if let gap: String = gaps.first, !request.isPartial, !request.skipsDamaged {
+      throw BackupError(.damaged, "series \(series.id) lacks \(gap): --skip-damaged restores the rest")
     }
     if let name: String = names(where: { $0.restrictedEntries > 0 }).first, !request.omitsRestricted {
       throw BackupError(
@@ -119,7 +135,7 @@ package struct RestorePlan: OperationPlan {
   private var laterData: [Finding] {
     let (head, coverage): (Manifest, SeriesCoverage) = (reader.series.head, reader.series.coverage)
     guard atMs == coverage.windows.last?.throughMs else { return [] }
-    var findings: [Finding] = storeWarning.map { [Finding(.operation, .warning, $0)] } ?? []
+    var findings: [Finding] = storeWarnings.map { Finding(.operation, .warning, $0) }
     if coverage.coveredThroughMs ?? .min > atMs || head.writtenAtMs > atMs + LogSurvey.skewMs {
       let text =
         "The window ends before the last round, at \(BackupWindow.time(head.writtenAtMs)), so later messages are left out"
@@ -155,15 +171,11 @@ package struct RestorePlan: OperationPlan {
   }
 
   private var missingData: [Finding] {
-    let lagging: [String] = cut.survey.inboundLagMs.filter { !(0...LogSurvey.skewMs).contains($0.value) }.map {
-      "\($0.key): \($0.value < 0 ? "unknown" : Humanize.seconds(Double($0.value) / 1000))"
-    }
     let lists: [(text: String, items: [String])] = [
       (
         "The messages of topics that had been deleted are not restored",
         cut.survey.deletions.latest.map { deletion(of: $0.key.localName, atMs: $0.value).description }
       ),
-      ("\(series.region) was behind these regions, so their last messages are missing", lagging),
       (
         "\(series.region) had replication gaps in these topics",
         names { $0.survey.state?.gaps.values.contains { !$0.isEmpty } == true }
@@ -177,7 +189,12 @@ package struct RestorePlan: OperationPlan {
     var findings: [Finding] = lists.filter { !$0.items.isEmpty }.map {
       Finding(.operation, .warning, $0.text, items: $0.items.sorted())
     }
-    if isPartial {
+    findings += inbound?.findings(at: atMs, in: series.region) ?? []
+    if !losses.isEmpty {
+      let remedy =
+        "Transactions may be incomplete. Tables, subscriptions, schemas and partition counts may be out of date."
+      findings.insert(Finding(.operation, .warning, "The backup has lost", items: losses, remedy: remedy), at: 0)
+    } else if isPartial {
       let text = "The restore is partial: topics may lack messages, and transactions may be incomplete"
       findings.insert(Finding(.operation, .warning, text, items: gaps), at: 0)
     }

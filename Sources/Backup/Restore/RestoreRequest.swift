@@ -18,11 +18,13 @@ package struct RestoreRequest: Sendable {
   package var omitsRestricted: Bool = false
   /// Whether to restore what each topic has of a time outside the window.
   package var isPartial: Bool = false
+  /// Whether to leave out what missing and damaged objects contained, instead of failing.
+  package var skipsDamaged: Bool = false
 
   package init() {}
 
-  /// Refuses to guess between several series.
-  func chooseSeries(in bucket: BackupBucket) async throws -> SeriesReader {
+  /// Of several series, it chooses that of the active region, and otherwise refuses to guess.
+  func chooseSeries(in bucket: BackupBucket) async throws -> (series: SeriesReader, warning: String?) {
     var all: [SeriesReader] = []
     let failures: [String] = try await bucket.forEachSeries(startingWith: series) { all.append($0) }
     if let failure: String = failures.first {
@@ -33,7 +35,10 @@ package struct RestoreRequest: Sendable {
     let usable: [SeriesReader] = all.filter { reader in
       isMixed || (atMs.map { reader.coverage.base(for: $0) != nil } ?? !reader.coverage.bases.isEmpty)
     }
-    for choice in [all, usable] where choice.count == 1 { return choice[0] }
+    for choice in [all, usable] where choice.count == 1 { return (choice[0], nil) }
+    if !isMixed, let active = try await SeriesChoice.ofActiveRegion(among: usable, at: atMs) {
+      return (active, SeriesChoice.warning(about: active, among: usable))
+    }
     let choices: [String] = (usable.isEmpty ? all : usable).map {
       "\($0.store.id) (\($0.head.series.namespace) in \($0.head.series.region), \(Self.windows(of: $0.coverage)))"
     }

@@ -86,6 +86,18 @@ package final class BackupService: BackupHost {
     await BackupSite.requestRound(of: namespace, from: site.broker)
   }
 
+  /// Records the damage that a verification has found.
+  package func note(_ damage: FoundDamage, in namespace: NamespaceName) async throws -> FoundDamage.Answer {
+    var startsBase: Bool = false
+    do {
+      try await site.registry.update(namespace, series: damage.series) { startsBase = $0.note(damage) }
+    } catch is SeriesRegistry.Superseded {
+      throw PolicyError(.conflict, "Region \(policies.localCluster) is not writing that series of \(namespace)")
+    }
+    if startsBase { await requestRound(of: namespace) }
+    return FoundDamage.Answer(startsBase: startsBase)
+  }
+
   /// Throws `notFound` unless the namespace has a backup policy.
   package func status(of namespace: NamespaceName) async throws -> BackupStatus {
     guard let stored = try await site.registry.storedPolicies(of: namespace) else {

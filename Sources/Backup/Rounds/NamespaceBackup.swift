@@ -21,6 +21,7 @@ final class NamespaceBackup: Sendable {
   private let counts: NIOLockedValueBox<Counts> = NIOLockedValueBox(Counts())
   private let changes: ChangeSignal
   private let markedAtMs: NIOLockedValueBox<Int64?> = NIOLockedValueBox(nil)
+  private let inbound: NIOLockedValueBox<InboundWatch> = NIOLockedValueBox(InboundWatch())
 
   init(_ namespace: NamespaceName, at site: BackupSite) {
     (self.namespace, self.site, changes) = (namespace, site, ChangeSignal(on: site.loop))
@@ -58,8 +59,18 @@ final class NamespaceBackup: Sendable {
     }
   }
 
+  private func observeInbound() -> InboundWatch {
+    let lagMs: [String: Int64] = site.inboundLagMs.withLockedValue { $0 }?(namespace) ?? [:]
+    return inbound.withLockedValue { watch in
+      watch.observe(lagMs, atMs: WallClock.nowMs())
+      return watch
+    }
+  }
+
   private func enforceLimits() async {
     while !Task.isCancelled {
+      // On every broker, because any can become the leader.
+      _ = observeInbound()
       if let series = site.broker.policies.backupPolicy(of: namespace)?.series,
         let reason = await site.capture.enforceLimits(in: namespace)
       {
@@ -103,7 +114,9 @@ final class NamespaceBackup: Sendable {
     do {
       guard let record = try await site.registry.align(namespace) else { return nil }
       known = record
-      if writer?.series != record.series { writer = SeriesWriter(record.series, of: namespace, at: site) }
+      if writer?.series != record.series {
+        writer = SeriesWriter(record.series, of: namespace, at: site) { self.observeInbound() }
+      }
       return try await writer?.run(after: record, isDemanded: isDemanded, markedAtMs: markedAtMs.withLockedValue { $0 })
     } catch {
       if error is SeriesRegistry.Superseded || Task.isCancelled { return .soon }

@@ -48,6 +48,16 @@ struct SeriesRecord: Codable, Equatable, Sendable {
     damage = Damage(text: error.description, manifest: progress.number, isAlwaysFound: isAlwaysFound)
   }
 
+  /// Returns whether it starts a new base, which damage before the latest one does not need.
+  mutating func note(_ report: FoundDamage) -> Bool {
+    guard report.manifest >= firstKept else { return false }
+    let startsBase: Bool = report.manifest >= progress.base
+    let manifest: Int64 = max(startsBase ? progress.number : report.manifest, damage?.manifest ?? 0)
+    let isAlwaysFound: Bool = report.isOnlyMissing && damage?.isAlwaysFound != false
+    damage = Damage(text: String(report.text.prefix(1000)), manifest: manifest, isAlwaysFound: isAlwaysFound)
+    return startsBase
+  }
+
   func status(of namespace: NamespaceName, _ policy: BackupPolicy, intervalMs: Int64, nowMs: Int64) -> BackupStatus {
     var status = BackupStatus(
       namespace: "\(namespace)", to: policy.to.url, series: series, keepMs: policy.keepMs, asOfMs: nowMs,

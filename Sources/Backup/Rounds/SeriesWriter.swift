@@ -17,6 +17,7 @@ final class SeriesWriter {
   private let namespace: NamespaceName
   private let site: BackupSite
   private let journal: MetadataJournal
+  private let observeInbound: @Sendable () -> InboundWatch
   private var survey: RoundSurvey
   private var horizon: TransactionHorizon = .init(now: .now())
   /// What the last manifest of this writer has.
@@ -24,7 +25,11 @@ final class SeriesWriter {
   private var deletedAtMs: Int64?
   private var obstructedRounds: Int = 0
 
-  init(_ series: String, of namespace: NamespaceName, at site: BackupSite) {
+  init(
+    _ series: String, of namespace: NamespaceName, at site: BackupSite,
+    observeInbound: @escaping @Sendable () -> InboundWatch
+  ) {
+    self.observeInbound = observeInbound
     (self.series, self.namespace, self.site, survey) = (series, namespace, site, RoundSurvey(site))
     journal = MetadataJournal(
       of: namespace, policies: site.broker.policies, timeout: site.settings.captureTimeout, on: site.loop)
@@ -122,6 +127,7 @@ final class SeriesWriter {
     let identity = SeriesIdentity(
       id: series, namespace: namespace, region: site.broker.policies.localCluster,
       incarnation: site.broker.configuration.incarnation)
+    let inbound: InboundWatch = observeInbound()
     var manifest = Manifest(
       series: identity, number: record.progress.number + 1, previous: record.head, writtenAtMs: WallClock.nowMs(),
       keepMs: keepMs)
@@ -136,7 +142,7 @@ final class SeriesWriter {
     if let deletedAtMs, written?.policies.isBeingDeleted != true {
       manifest.deletions.append(SavedDeletion(topic: nil, atMs: deletedAtMs))
     }
-    manifest.inboundLagMs = site.inboundLagMs.withLockedValue { $0 }?(namespace) ?? [:]
+    (manifest.inboundLagMs, manifest.inboundCurrentSinceMs) = (inbound.lagMs, inbound.currentSinceMs)
     return manifest
   }
 

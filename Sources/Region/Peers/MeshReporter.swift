@@ -86,9 +86,15 @@ package final class MeshReporter: MeshReporting {
   func inboundLagMs(of namespace: NamespaceName) -> [String: Int64] {
     var lag: [String: Int64] = [:]
     for region in broker.policies.replicationPlan(in: namespace)?.remoteClusters ?? [] { lag[region] = -1 }
-    for other in contents().statuses {
+    let known: ReportBook.Contents = contents()
+    for other in known.statuses {
       let rows: [NamespaceLag] = other.status.report.namespaces
       guard let row = rows.first(where: { $0.to == replication.region && $0.namespace == "\(namespace)" }) else {
+        // A region that has nothing to send may report no row.
+        let contact: SourceContact? = known.contacts.first { $0.origin == other.status.origin }
+        if let throughMs = contact?.completeThroughMs["\(namespace)"], throughMs > 0 {
+          lag[other.status.region] = max(0, other.status.sampledAtMs &- throughMs) &+ other.ageMs
+        }
         continue
       }
       lag[other.status.region] =

@@ -8,7 +8,8 @@ struct BackupListCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "list", abstract: "Show the series in a backup, the times that they restore, and deleted topics.",
     discussion: """
-      A series is the backup of one namespace by one region. The command reads only the store.
+      A series is the backup of one namespace by one region. The command reads only the store. "May lack" shows the \
+      times at which the region was down or behind, so that a restore may lack another region's messages.
 
       Example: meridian backup list s3://vault/orders --key-file backup.key
       """)
@@ -41,6 +42,7 @@ struct BackupListCommand: AsyncParsableCommand {
     var lines: [String] = ["Series \(summary.series): \(summary.namespace) in region \(summary.region)"]
     lines += summary.windows.lines
     lines += summary.holes.map { "  Hole:     after \(BackupWindow.time($0.afterMs)): \($0.reason)" }
+    lines += summary.mayLack.map { "  May lack: \($0)" }
     lines.append(
       "  Size:     \(Humanize.bytes(Double(summary.bytes))), with \(Humanize.counted(summary.bases, "base"))")
     return lines

@@ -42,7 +42,8 @@ struct BackupRestoreCommand: AsyncParsableCommand {
   var into: NamespaceArgument?
   @Option(help: ArgumentHelp("Restore only this topic, with all its partitions. Can be repeated.", valueName: "name"))
   var topic: [String] = []
-  @Option(help: ArgumentHelp("Series to restore, if 'meridian backup list' shows several.", valueName: "id"))
+  @Option(
+    help: ArgumentHelp("Series to restore (default: that of the region that was active at the time).", valueName: "id"))
   var series: String?
   @Flag(help: "Give a new namespace the grants of that time, including those that were revoked since.")
   var withGrants: Bool = false
@@ -52,6 +53,8 @@ struct BackupRestoreCommand: AsyncParsableCommand {
   var omitRestricted: Bool = false
   @Flag(help: "Restore what each topic has of a time after the window. Transactions may be incomplete.")
   var partial: Bool = false
+  @Flag(help: "Leave out what missing or damaged objects contained, list it, and exit with 1. Reads the backup twice.")
+  var skipDamaged: Bool = false
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
   @Flag(help: "Show the plan without changing anything.") var dryRun: Bool = false
   @OptionGroup var admin: AdminOptions
@@ -61,6 +64,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     var request = RestoreRequest()
     (request.series, request.atMs, request.sinceMs, request.topics) = (series, at?.ms, since?.ms, topic)
     (request.withGrants, request.omitsRestricted, request.isPartial) = (withGrants, omitRestricted, partial)
+    request.skipsDamaged = skipDamaged
     request.into = try into.map { try NamespaceName($0.name) }
     request.ignoresAllowedClusters = ignoreAllowedClusters
     let client: AdminClient = try admin.restoreClient()
@@ -76,6 +80,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     let result: RestoreResult? = dryRun ? nil : try await carryOut(plan, of: operation)
     let report = RestoreReport(plan, result)
     if admin.json { try JSONOutput.print(report) } else { print(report.closingLine) }
+    if !plan.losses.isEmpty { throw ExitCode(1) }
   }
 
   private func carryOut(_ plan: RestorePlan, of operation: RestoreOperation) async throws -> RestoreResult {

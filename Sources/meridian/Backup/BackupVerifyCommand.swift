@@ -1,3 +1,4 @@
+import AdminClient
 import Backup
 import Catalog
 import ClientCommands
@@ -11,7 +12,8 @@ struct BackupVerifyCommand: AsyncParsableCommand {
     commandName: "verify", abstract: "Check that a backup is intact and lacks no entries.",
     discussion: """
       The command downloads and decrypts every object. With --against, it also compares the region's newest series with \
-      the messages that the region still stores, which needs a superuser credential.
+      the messages that the region still stores, which needs a superuser credential. The region then also starts a new \
+      base if an object is missing or damaged.
 
       Example: meridian backup verify s3://vault/orders --key-file backup.key
       Example, comparing a region: meridian backup verify s3://vault/orders --key-file backup.key --against us
@@ -71,9 +73,26 @@ struct BackupVerifyCommand: AsyncParsableCommand {
       }
       reports.append(report)
       if !json { show(report, of: reader.head.series) }
+      if let damage = report.damage, let against, compared[reader.store.id] != nil {
+        Output.note(await send(damage, of: reader.head.series.namespace, to: against) + "\n")
+      }
     }
     return Verdict(
       isIntact: problems.isEmpty && reports.allSatisfy(\.problems.isEmpty), series: reports, problems: problems)
+  }
+
+  /// Returns what the region does about the damage.
+  private func send(_ damage: FoundDamage, of namespace: NamespaceName, to name: String) async -> String {
+    let path: String = AdminClient.path("/meridian/v1/namespaces", namespace.tenant, namespace.localName)
+    do {
+      var known: RegionSet = try regions.regionSet()
+      let body: [UInt8] = try await known.region(name).client.post("\(path)/backup/damage", damage).body
+      let answer: FoundDamage.Answer = try PolicyJSON.decode(FoundDamage.Answer.self, from: body, what: "answer")
+      return "Region \(name) \(answer.startsBase ? "starts" : "has already started") a new base after the damage. "
+        + "To restore an earlier time, add --skip-damaged."
+    } catch {
+      return "warning: failed to start a new base: \(error). To start a new series, disable and enable the backup."
+    }
   }
 
   /// By series ID. A series that has ended knows nothing of later deletions, so only each namespace's newest is compared.

@@ -15,6 +15,8 @@ struct RestoreReport: Encodable {
   private let atMs: Int64
   private let steps: [String]
   private let findings: [Finding]
+  private let lost: [String]
+  private let mayLackRegions: [String]
   private let topics: Int?
   private let messages: Int64?
   private let bytes: Int64?
@@ -24,14 +26,16 @@ struct RestoreReport: Encodable {
     result = done == nil ? .planned : plan.isPartial || plan.omitsMessages ? .partial : .complete
     (series, region, namespace, atMs) = (plan.series.id, plan.region, "\(plan.namespace)", plan.atMs)
     (steps, findings) = (plan.steps, plan.findings)
+    (lost, mayLackRegions) = (plan.losses, plan.lackedRegions)
     (topics, messages, bytes) = (done?.topics, done?.messages, done?.bytes)
   }
 
   var closingLine: String {
     guard let topics, let messages, let bytes else { return "Dry run: nothing was changed." }
+    let caveats: [String] = mayLackRegions.map { "\nIt may lack messages of \($0)." } + lost.map { "\nLost: \($0)" }
     return "\(result == .partial ? "Partially restored" : "Restored") \(namespace) in \(region) to "
       + "\(BackupWindow.time(atMs)): \(Humanize.counted(topics, "topic")), \(Humanize.counted(messages, "message")), "
-      + "\(Humanize.bytes(Double(bytes)))."
+      + "\(Humanize.bytes(Double(bytes))).\(caveats.joined())"
   }
 
   static func lines(of plan: RestorePlan, sinceMs: Int64?, at url: String) -> [String] {

@@ -20,7 +20,7 @@ import Testing
          "bases": [{"firstManifest": 1, "lastManifest": 1, "completedAtMs": 5}],
          "holes": [{"manifest": 2, "afterMs": 6, "reason": "full"}]},
        "packs": [{"name": "5-0123456789abcdef", "header": "AAAA", "index": {"offset": 48, "length": 9}, "base": 1}],
-       "deletions": [{"topic": \(topic), "atMs": 6}], "inboundLagMs": {"eu": 12}}
+       "deletions": [{"topic": \(topic), "atMs": 6}], "inboundLagMs": {"eu": 12}, "inboundCurrentSinceMs": {"eu": 3}}
       """
     #expect(try lostFields(of: text, as: Manifest.self) == [])
   }

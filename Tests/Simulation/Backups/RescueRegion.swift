@@ -37,6 +37,8 @@ final class RescueRegion: @unchecked Sendable {
     var request = RestoreRequest()
     (request.series, request.atMs, request.into) = (promise.status.series, atMs, namespace)
     request.omitsRestricted = true
+    // The search for damage must not change what an intact backup restores.
+    request.skipsDamaged = restores.isMultiple(of: 3)
     let isDisturbed: Bool = stage.dice.percent(40)
     var failure: String? = try run(request, from: bucket, isDisturbed: isDisturbed)
     for _ in 0..<(isDisturbed ? 5 : 0) where failure != nil && !Self.findsNothing(failure) {
@@ -71,7 +73,10 @@ final class RescueRegion: @unchecked Sendable {
     let failure = NIOLockedValueBox<String?>("killed")
     machine.run { [self] in
       do {
-        _ = try await RestoreOperation(request, from: bucket, to: client(), on: machine.process.any()).run { _ in }
+        let operation = try RestoreOperation(request, from: bucket, to: client(), on: machine.process.any())
+        let plan: RestorePlan = try await operation.plan()
+        guard plan.losses.isEmpty else { throw Violation("skips \(plan.losses)") }
+        _ = try await operation.run(plan) { _ in }
         failure.withLockedValue { $0 = nil }
       } catch {
         stage.note("BACKUP the restore fails: \(error)")

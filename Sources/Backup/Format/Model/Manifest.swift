@@ -18,6 +18,8 @@ package struct Manifest: Codable, Equatable, Sendable {
   @Defaulted var deletions: [SavedDeletion] = []
   /// How far the backing region was behind each other region; -1 if that was unknown.
   @Defaulted var inboundLagMs: [String: Int64] = [:]
+  /// Since when it has kept up with each other region without interruption. Nil from 0.4.0.
+  var inboundCurrentSinceMs: [String: Int64]?
 }
 
 /// A series belongs to one namespace in one incarnation of a region.

@@ -5,6 +5,9 @@ package struct ManifestName: Codable, Hashable, Sendable, CustomStringConvertibl
 
   private static let digits: Int = 12
 
+  /// When it was written.
+  var timeMs: Int64 { Int64(description.dropFirst(Self.digits + 1).prefix { $0 != "-" }) ?? 0 }
+
   init(number: Int64, suffix: String) {
     self.number = number
     description = String(repeating: "0", count: max(0, Self.digits - "\(number)".count)) + "\(number)-\(suffix)"

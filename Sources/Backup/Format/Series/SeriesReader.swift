@@ -75,6 +75,14 @@ package struct SeriesReader: Sendable {
   func forEachManifest(from first: Int64, through last: Int64 = .max, _ visit: (Manifest) async throws -> Bool)
     async throws
   {
+    try await forEachManifest(from: first, through: last, onDamage: { throw $1 }, visit)
+  }
+
+  /// - Parameter onDamage: gets the number of a missing or damaged manifest, which is skipped unless it throws.
+  func forEachManifest(
+    from first: Int64, through last: Int64, onDamage: (Int64, BackupError) throws -> Void,
+    _ visit: (Manifest) async throws -> Bool
+  ) async throws {
     let last: Int64 = min(last, head.number)
     var previous: ManifestName?
     for start in stride(from: first, through: last, by: Int(Self.readAhead)) {
@@ -82,10 +90,15 @@ package struct SeriesReader: Sendable {
       let batch: [Result<Link, any Error>] = await (start...min(last, start + Self.readAhead - 1)).concurrentMap {
         await link($0)
       }
-      for result in batch {
+      for (number, result) in zip(start...last, batch) {
+        if case .failure(let failure) = result, let error = failure as? BackupError, error.isDamage {
+          try onDamage(number, error)
+          previous = nil
+          continue
+        }
         let link: Link = try result.get()
         if let previous, let expected = link.manifest.previous, expected != previous {
-          throw store.missing(store.path(of: expected))
+          try onDamage(expected.number, store.missing(store.path(of: expected)))
         }
         previous = link.name
         guard try await visit(link.manifest) else { return }

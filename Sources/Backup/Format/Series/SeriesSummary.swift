@@ -13,6 +13,7 @@ package struct SeriesSummary: Encodable, Sendable {
   package private(set) var region: String
   package private(set) var windows: [BackupWindow]
   package private(set) var holes: [SavedHole]
+  package private(set) var mayLack: [LagPeriod] = []
   package private(set) var bases: Int
   /// Of the packs.
   package private(set) var bytes: Int64 = 0
@@ -25,8 +26,12 @@ package struct SeriesSummary: Encodable, Sendable {
     (windows, holes, bases) = (reader.coverage.windows, reader.coverage.holes, reader.coverage.bases.count)
     var seen: Set<SavedTopicID?> = []
     var times = DeletionTimes()
+    var history = InboundHistory(of: reader)
+    var failure: BackupError?
     do {
-      try await reader.forEachManifest(from: reader.firstNumber) { manifest in
+      try await reader.forEachManifest(from: reader.firstNumber, through: .max, onDamage: { failure = failure ?? $1 }) {
+        manifest in
+        history.add(manifest)
         bytes += manifest.packs.reduce(0) { $0 + $1.size }
         for deletion in manifest.deletions.sorted(by: { $0.atMs < $1.atMs }) where seen.insert(deletion.topic).inserted
         {
@@ -39,9 +44,12 @@ package struct SeriesSummary: Encodable, Sendable {
         progress(Int(manifest.number - reader.firstNumber + 1), Int(reader.head.number - reader.firstNumber + 1))
         return true
       }
-    } catch {
-      guard error is BackupError else { throw error }
-      damage = "\(error)"
+    } catch let error as BackupError {
+      failure = error
+    }
+    mayLack = history.periods
+    if let failure {
+      damage = "\(failure)"
       if let later = try await reader.reopenedAfterExpiry() {
         self = try await SeriesSummary(later, progress: progress)
       }

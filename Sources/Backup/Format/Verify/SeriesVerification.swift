@@ -15,6 +15,15 @@ package struct SeriesVerification {
     package var warning: String?
     package private(set) var problems: [String] = []
     package private(set) var unlistedProblems: Int = 0
+    package private(set) var damage: FoundDamage?
+
+    fileprivate mutating func note(_ error: BackupError, in manifest: Int64) {
+      note(error.description)
+      guard error.isDamage else { return }
+      damage = FoundDamage(
+        series: series, manifest: manifest, text: error.description,
+        isOnlyMissing: error.kind == .missing && damage?.isOnlyMissing != false)
+    }
 
     fileprivate mutating func note(_ problem: String) {
       guard !problems.contains(problem) else { return }
@@ -53,7 +62,7 @@ package struct SeriesVerification {
 
   private mutating func readAll(_ progress: (String) -> Void) async throws {
     let reader: SeriesReader = reader
-    do { try await SeriesExpiry(reader).requireNoEarlyLoss() } catch { try note(error) }
+    do { try await SeriesExpiry(reader).requireNoEarlyLoss() } catch { try note(error, in: reader.firstNumber - 1) }
     var next: Int64? = reader.firstNumber
     while var number = next {
       do {
@@ -67,7 +76,7 @@ package struct SeriesVerification {
         }
         return
       } catch {
-        try note(error)
+        try note(error, in: number)
         next = reader.listed.keys.lazy.filter { [number] in $0 > number }.min()
       }
     }
@@ -82,7 +91,7 @@ package struct SeriesVerification {
       }
       for (pack, result) in zip(packs, results) {
         switch result {
-        case .failure(let error): try note(error)
+        case .failure(let error): try note(error, in: manifest.number)
         case .success(let index):
           for number in checks.indices { checks[number].add(index, of: pack) }
           report.packs += 1
@@ -93,7 +102,7 @@ package struct SeriesVerification {
     for number in checks.indices.reversed() {
       guard let gaps = checks[number].finish(manifest) else { continue }
       checks.remove(at: number)
-      for gap in gaps { report.note(gap) }
+      for gap in gaps { report.note(BackupError(.damaged, gap), in: manifest.number) }
     }
     deleted.formUnion(manifest.deletions.compactMap(\.topic))
     report.manifests += 1
@@ -109,9 +118,9 @@ package struct SeriesVerification {
     checks.append(Continuity(coverage.bases[index], throughMs: min(window.throughMs, next?.fromMs ?? .max)))
   }
 
-  private mutating func note(_ error: any Error) throws {
-    guard error is BackupError else { throw error }
-    report.note("\(error)")
+  private mutating func note(_ error: any Error, in manifest: Int64) throws {
+    guard let problem = error as? BackupError else { throw error }
+    report.note(problem, in: manifest)
     // The gaps that an unreadable object leaves would only hide its name.
     checks = []
   }

@@ -36,7 +36,7 @@ struct LogSurvey: Sendable {
   private var trimmedWithoutView: Position = .earliest
   private var withdrawals: Set<SavedTopicState.Withdrawal> = []
   private var reached: Position = .earliest
-  private var firstGap: Position?
+  private var skipped: [Range<Position>] = []
   private(set) var schemas: SchemaSurvey = .init()
   /// The first one that has a state of this log.
   private(set) var firstManifest: Int64?
@@ -70,7 +70,7 @@ struct LogSurvey: Sendable {
 
   mutating func add(_ run: SavedRun, at place: RoundPlace) {
     guard run.through > reached else { return }
-    if run.after > reached { firstGap = firstGap ?? reached }
+    if run.after > reached { skipped.append(reached..<run.after) }
     if place.isPast { (tail, limit) = (nil, .latest) } else if place.isFuture { limit = min(limit, reached) }
     if tail == nil { bytes += Int64(run.bytes) }
     if let known = tail {
@@ -91,7 +91,13 @@ struct LogSurvey: Sendable {
   var trimmedThrough: Position { isCompacted ? trimmedWithoutView : settled?.state.trimmedThrough ?? .earliest }
 
   /// The position after which the backup lacks entries.
-  var gap: Position? { firstGap ?? (reached < current?.state.savedThrough ?? .earliest ? reached : nil) }
+  var gap: Position? { gaps.first?.lowerBound }
+
+  /// The backup lacks the entries after each lower bound and through its upper bound.
+  var gaps: [Range<Position>] {
+    guard let end: Position = current?.state.savedThrough, reached < end else { return skipped }
+    return skipped + [reached..<end]
+  }
 
   var withdrawn: WithdrawnMessages? {
     var properties: [String: Int64] = [:]

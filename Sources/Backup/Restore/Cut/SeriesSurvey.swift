@@ -15,7 +15,8 @@ struct SeriesSurvey: Sendable {
   /// Of the namespace, if that was up to the time.
   private(set) var deletedAtMs: Int64?
   private(set) var policies: NamespacePolicies?
-  private(set) var inboundLagMs: [String: Int64] = [:]
+  /// About how many requests a pass that reads all entries makes to the store.
+  private(set) var requests: Int = 0
   private(set) var hasTransactions: Bool = false
   private(set) var hasSpecialEntries: Bool = false
   /// The first manifest with which all topics are saved through the time.
@@ -28,7 +29,8 @@ struct SeriesSurvey: Sendable {
 
   mutating func add(_ manifest: Manifest) {
     if manifest.coverage.coveredThroughMs ?? .min >= scope.atMs { covering = min(covering, manifest.number) }
-    if isEarlier(manifest) { (policies, inboundLagMs) = (manifest.policies ?? policies, manifest.inboundLagMs) }
+    if isEarlier(manifest) { policies = manifest.policies ?? policies }
+    requests += manifest.number <= scope.base.lastManifest ? 2 : 1
     let order: RestoreOrder? = manifest.policies?.restore
     if isEarlier(manifest) || order?.startedAtMs ?? .max <= scope.atMs { unfinishedRestore = order }
     for deletion in manifest.deletions.sorted(by: { $0.atMs < $1.atMs })
@@ -45,6 +47,7 @@ struct SeriesSurvey: Sendable {
     let place = RoundPlace(
       manifest: manifest.number, isDuringBase: manifest.number <= scope.base.lastManifest, isPast: isPast(manifest),
       isFuture: manifest.number > max(covering, scope.base.lastManifest))
+    requests += index.runs.contains { $0.entries > 0 && scope.includes($0.topic.name) } ? 2 : 1
     let empty = LogSurvey(atMs: scope.atMs)
     for state in index.states { logs[state.topic, default: empty].add(state, at: place) }
     for run in index.runs {
