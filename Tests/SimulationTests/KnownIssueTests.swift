@@ -31,8 +31,10 @@ import Testing
   }
 
   @Test func restoredMessagesSurviveAnElection() throws {
-    try run(
-      "elections quorum backups bandwidthLimit batches \(publish(3)) >0:restoreTopic:active:0:0 >1000:kill:active:0:20000",
-      showing: .hiddenRestore)
+    try TopicSimulation(
+      mix:
+        "elections quorum backups bandwidthLimit batches \(publish(3)) >0:restoreTopic:active:0:0 >1000:kill:active:0:20000",
+      seed: 1
+    ).run()
   }
 }

@@ -12,7 +12,11 @@ struct RestoreRoutes {
   func register(_ routes: inout RouteBuilder) {
     let one: String = "/meridian/v1/namespaces/:tenant/:namespace/restore"
     routes.get(one, needs: .operate) { request in
-      try await site(request).unfinished().map { try .json($0) } ?? .noContent
+      if try request.flag("outlook") {
+        return try await .json(
+          site(request).outlook(replicas: services.configuration.writeQuorum, asksPeers: request.flag("peers")))
+      }
+      return try await site(request).unfinished().map { try .json($0) } ?? .noContent
     }
     routes.post(one, needs: .operate) { request in
       let start: RestoreStart = try request.json(RestoreStart.self, "restore order")
@@ -29,7 +33,10 @@ struct RestoreRoutes {
       return .noContent
     }
     routes.post("\(one)/open", needs: .operate) { request in
-      try await site(request).open(request.json(RestoreOrder.self, "restore order"), logs: Int(number("logs", request)))
+      let delivery: RestoreDelivery = try await site(request).open(
+        request.json(RestoreOrder.self, "restore order"), logs: Int(number("logs", request)))
+      if try request.flag("progress") { return try .json(delivery) }
+      if let obstacle = delivery.obstacle { throw BrokerError.notReady("The topics are being replicated: \(obstacle)") }
       return .noContent
     }
     routes.streaming("POST", "\(one)/topics", needs: .operate) { request in

@@ -7,12 +7,10 @@ import TopicLog
 
 /// A region's side of a restore into one namespace. Any broker can do its steps, and each can be repeated.
 package struct RestoreSite: Sendable {
-  /// An order is part of the namespace's record, and is searched for each of its topics.
-  private static let maximumListedTopics: Int = 1000
-
   private let broker: Broker
   private let namespace: NamespaceName
   private var host: RestoreHost { RestoreHost(broker) }
+  private var shared: SharedRestore { SharedRestore(namespace, in: broker) }
   private var store: PolicyStore { broker.policies }
 
   package init(_ namespace: NamespaceName, in broker: Broker) { (self.namespace, self.broker) = (namespace, broker) }
@@ -21,6 +19,15 @@ package struct RestoreSite: Sendable {
   package var maximumRequestBytes: Int { min(broker.configuration.maxMessageSize, 1 << 31) + 32 << 20 }
 
   package func unfinished() async throws -> RestoreOrder? { try await storedPolicies()?.restore }
+
+  /// - Parameter asksPeers: false if only the free space is needed.
+  package func outlook(replicas: Int, asksPeers: Bool) async -> RestoreOutlook {
+    let policies: NamespacePolicies? = store.cachedPolicies(for: namespace)
+    return RestoreOutlook(
+      roomBytes: RestoreOutlook.room(
+        on: broker.bookies, replicas: policies?.persistence?.bookkeeperWriteQuorum ?? replicas),
+      earlierReleases: asksPeers && policies?.replicationQuorum != nil ? await shared.earlierReleases() : [])
+  }
 
   // MARK: Beginning
 
@@ -37,42 +44,38 @@ package struct RestoreSite: Sendable {
     }
     guard policies != nil else { throw BrokerError.namespaceNotFound(namespace) }
     _ = try await topics.concurrentMap(atOnce: 16) {
-      try await requireAbsentHere($0)
+      try await host.requireAbsent($0)
       try await requireAbsentElsewhere($0)
     }
   }
 
   package func begin(_ start: RestoreStart) async throws {
+    // Another region may know that the restore has ended.
+    if try await unfinished()?.importer != nil { try await shared.exchange() }
     try await check(start)
     var order: RestoreOrder = start.order
     (order.stage, order.startedAtMs) = (order.topics == nil ? .importing : .reserving, WallClock.nowMs())
-    if order.topics != nil {
+    (order.importer, order.isReplicating) = (nil, nil)
+    if let present = try await unfinished(), present.importer ?? store.localCluster != store.localCluster {
+      (order.importer, order.stage, order.startedAtMs) = (
+        store.localCluster, .importing, max(order.startedAtMs, present.startedAtMs &+ 1)
+      )
+      try await shared.end(present, isOpened: false, successor: order)
+    } else if order.topics != nil {
+      if store.cachedPolicies(for: namespace)?.replicationQuorum != nil, await shared.earlierReleases().isEmpty {
+        order.importer = store.localCluster
+      }
       let stored: NamespacePolicies = try await store.updateNamespace(namespace) {
         if let present: RestoreOrder = $0.restore { try requireSame(order, as: present) } else { $0.restore = order }
       }
       if let reservation: RestoreOrder = stored.restore, reservation.stage == .reserving {
-        try await confirm(reservation)
+        try await host.confirm(reservation, in: namespace)
       }
     } else if try await unfinished() == nil {
       try await createNamespace(start.policies ?? NamespacePolicies(), closedBy: order)
     }
     try await host.applyPolicies(of: namespace)
-  }
-
-  /// A client may have created a topic before its broker knew of the reservation.
-  private func confirm(_ order: RestoreOrder) async throws {
-    try await host.applyPolicies(of: namespace)
-    var conflict: BrokerError?
-    do {
-      for topic in order.topics ?? [] { try await requireAbsentHere(topic) }
-    } catch let error as BrokerError where error.kind == .conflict {
-      conflict = error
-    }
-    try await store.updateNamespace(namespace) {
-      guard $0.restore == order else { return }
-      if conflict == nil { $0.restore?.stage = .importing } else { $0.restore = nil }
-    }
-    if let conflict { throw conflict }
+    if order.importer != nil { try await shared.exchange() }
   }
 
   private func createNamespace(_ saved: NamespacePolicies, closedBy order: RestoreOrder) async throws {
@@ -92,9 +95,9 @@ package struct RestoreSite: Sendable {
     guard (1...65_536).contains(order.id.utf8.count), order.source.utf8.count <= 4096,
       (0..<(1 << 47)).contains(order.atMs)
     else { throw BrokerError.badRequest("Invalid restore order: expected an ID, a URL and a time") }
-    guard order.topics?.count ?? 0 <= Self.maximumListedTopics else {
+    guard order.topics?.count ?? 0 <= RestoreOrder.maximumListedTopics else {
       throw BrokerError.badRequest(
-        "At most \(Self.maximumListedTopics) topics can be restored into an existing namespace")
+        "At most \(RestoreOrder.maximumListedTopics) topics can be restored into an existing namespace")
     }
     for topic in order.topics ?? [] { try requireWhole(topic, of: order) }
   }
@@ -131,16 +134,11 @@ package struct RestoreSite: Sendable {
     guard store.cachedPolicies(for: namespace) != nil else { return }
     if let refill: RefillOrder = policies.refill { throw BrokerError(.conflict, refill.conflict(in: namespace)) }
     if let active: String = policies.home?.transition?.to ?? policies.home?.region, active != local {
-      throw BrokerError(.preconditionFailed, "Namespace \(namespace) is active in \(active): restore in that region")
-    }
-  }
-
-  private func requireAbsentHere(_ topic: TopicName) async throws {
-    let isPartitioned: Bool = try await store.storedPartitions(of: topic) != nil
-    if try await broker.catalog.exists(topic) || isPartitioned { throw Self.exists(topic, in: store.localCluster) }
-    guard try await host.schemas.stored(topic).numbered.isEmpty else {
       throw BrokerError(
-        .conflict, "Topic \(topic) already has a schema: delete it with --force, or restore into another namespace")
+        .preconditionFailed,
+        "Namespace \(namespace) is active in \(active): restore in that region"
+          + (policies.restore != nil && policies.restore?.importer == nil
+            ? ", after `meridian backup abandon-restore \(namespace) --context \(local)`" : ""))
     }
   }
 
@@ -155,16 +153,9 @@ package struct RestoreSite: Sendable {
             "Failed to check that region \(region) does not have \(topic) (\(error)): "
               + "try again, or restore into another namespace")
         }
-        if exists { throw Self.exists(topic, in: region) }
+        if exists { throw host.conflict(with: topic, in: region) }
       }
     }
-  }
-
-  private static func exists(_ topic: TopicName, in region: String) -> BrokerError {
-    BrokerError(
-      .conflict,
-      "Topic \(topic) already exists in region \(region), and a restore never overwrites a topic: "
-        + "restore into another namespace with --into, or select only deleted topics with --topic")
   }
 
   // MARK: Importing
@@ -225,61 +216,87 @@ package struct RestoreSite: Sendable {
   // MARK: Ending
 
   /// - Parameter logs: how many the restore has finished. If the order is gone, they show that it was not abandoned.
-  package func open(_ order: RestoreOrder, logs: Int) async throws {
+  /// - Returns: with an obstacle, the topics are still closed, and the call must be repeated.
+  package func open(_ order: RestoreOrder, logs: Int) async throws -> RestoreDelivery {
     try validate(order)
     guard let policies: NamespacePolicies = try await storedPolicies() else { throw Self.notInProgress(in: namespace) }
-    let stored: Int = try await storedLogs(of: order).count
+    let names: [TopicName] = try await host.storedLogs(of: order, in: namespace)
+    let stored: Int = names.count
+    var delivery = RestoreDelivery()
     if policies.restore == nil {
       guard stored >= logs else { throw Self.notInProgress(in: namespace) }
+      if order.importer != nil, try await !shared.wasOpened(order.tag) { throw Self.notInProgress(in: namespace) }
+    } else if let present = policies.restore, present.tag == order.tag, present.admitsReplication,
+      present.importer == store.localCluster
+    {
+      try requireWritable(policies)
+      delivery = try await deliver(names, of: present)
+      guard delivery.obstacle == nil else { return delivery }
     } else {
       try await store.updateNamespace(namespace) {
         guard $0.restore != nil else { throw BrokerError.notReady("Another request has ended the restore: try again") }
-        guard $0.restore == order, order.stage == .importing else { throw Self.notInProgress(in: namespace) }
+        guard $0.restore?.tag == order.tag, $0.restore?.stage == .importing else {
+          throw Self.notInProgress(in: namespace)
+        }
         guard stored == logs else {
           throw BrokerError(
             .conflict,
             "The restore has \(stored) topics and partitions instead of \(logs): \(RestoreOrder.advice(in: namespace))")
         }
         try requireWritable($0)
-        $0.restore = nil
+        if $0.restore?.importer == nil { $0.restore = nil } else { $0.restore?.isReplicating = true }
       }
-      broker.logger.info("restore finished", metadata: ["namespace": "\(namespace)", "topics": "\(logs)"])
+      if policies.restore?.importer == nil {
+        broker.logger.info("restore finished", metadata: ["namespace": "\(namespace)", "topics": "\(logs)"])
+      } else {
+        delivery.obstacle = "replication is starting"
+      }
     }
     try await host.applyPolicies(of: namespace)
+    return delivery
+  }
+
+  /// Another region opens first, so that no winner of an election discards what clients have published since.
+  private func deliver(_ logs: [TopicName], of order: RestoreOrder) async throws -> RestoreDelivery {
+    var delivery: RestoreDelivery = try await RestoreDelivery(of: logs, in: namespace, by: broker)
+    guard delivery.obstacle == nil else { return delivery }
+    let problems: [String] = try await shared.exchange(opening: order)
+    if try await problems.isEmpty || delivery.isAlone ? true : shared.wasOpened(order.tag) {
+      try await shared.end(order, isOpened: true)
+      guard try await shared.wasOpened(order.tag) else { throw Self.notInProgress(in: namespace) }
+    } else {
+      delivery.obstacle = problems.joined(separator: "; ")
+    }
+    return delivery
   }
 
   package func abandon(startedAtMs: Int64) async throws {
     guard try await storedPolicies() != nil else { return }
+    if let order = try await unfinished(), order.startedAtMs == startedAtMs, order.importer != nil {
+      // The active region may have opened the topics.
+      if try await !shared.exchange().isEmpty, let active = store.cachedPolicies(for: namespace)?.home?.region,
+        active != store.localCluster
+      {
+        throw BrokerError(
+          .preconditionFailed, "Namespace \(namespace) is active in \(active): abandon the restore there")
+      }
+      try await shared.end(order, isOpened: false)
+      try await shared.exchange()
+      if try await shared.wasOpened(order.tag) { throw Self.notInProgress(in: namespace) }
+      return
+    }
     let policies: NamespacePolicies = try await store.updateNamespace(namespace) {
       guard $0.restore?.startedAtMs == startedAtMs else { return }
       if $0.restore?.stage == .reserving { $0.restore = nil } else { $0.restore?.stage = .abandoning }
     }
     guard let order: RestoreOrder = policies.restore, order.startedAtMs == startedAtMs else { return }
-    try await host.applyPolicies(of: namespace)
-    let topics: [TopicName] = order.topics ?? store.partitionedTopics(in: namespace, domain: .persistent)
-    try await removeLogs(storedLogs(of: order), of: order)
-    for topic in topics {
-      guard try await unfinished() == order else { return }
-      let partitions: Int = try await store.storedPartitions(of: topic) ?? 0
-      try await store.removePartitionedTopic(topic)
-      // Until now, any request could create a partition again.
-      try await removeLogs((0..<partitions).map(topic.partition), of: order)
-      try await host.schemas.remove(topic)
-      try await store.deleteTopicPolicies(topic, keepingGlobal: true)
-    }
+    guard try await host.removeTopics(of: order, in: namespace) else { return }
     if order.topics == nil, policies.protection == nil, try await unfinished() == order {
       try await broker.deleter.deleteNamespace(namespace, force: broker.configuration.forceDeleteNamespaceAllowed)
     } else {
       try await store.updateNamespace(namespace) { if $0.restore == order { $0.restore = nil } }
     }
     broker.logger.warning("restore abandoned", metadata: ["namespace": "\(namespace)"])
-  }
-
-  private func removeLogs(_ names: [TopicName], of order: RestoreOrder) async throws {
-    _ = try await names.concurrentMap(atOnce: 16) {
-      // A repeated request may have finished first, after which the name is free again.
-      if try await broker.catalog.exists($0), try await unfinished() == order { try await host.removeTopic($0) }
-    }
   }
 
   // MARK: Reading
@@ -301,15 +318,5 @@ package struct RestoreSite: Sendable {
     {
       return nil
     }
-  }
-
-  private func storedLogs(of order: RestoreOrder) async throws -> [TopicName] {
-    var (names, after): ([TopicName], TopicName?) = ([], nil)
-    repeat {
-      let page: [TopicName] = try await broker.catalog.listTopics(in: namespace, after: after, limit: 10_000)
-      names += page.filter(order.covers)
-      after = page.last
-    } while after != nil
-    return names
   }
 }

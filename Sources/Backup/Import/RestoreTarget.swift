@@ -1,4 +1,5 @@
 import AdminClient
+import Broker
 import Bytes
 import Catalog
 import EventLoops
@@ -7,7 +8,7 @@ import EventLoops
 package struct RestoreTarget: Sendable {
   package let namespace: NamespaceName
   private let client: AdminClient
-  private let retryTime: TimeAmount
+  let retryTime: TimeAmount
 
   package init(_ client: AdminClient, namespace: NamespaceName, retryTime: TimeAmount = .seconds(120)) {
     (self.client, self.namespace, self.retryTime) = (client, namespace, retryTime)
@@ -72,8 +73,26 @@ package struct RestoreTarget: Sendable {
     return try PolicyJSON.decode(RestoreAnswer.self, from: body, what: "answer")
   }
 
-  func open(_ order: RestoreOrder, logs: Int) async throws {
-    try await send("POST", "\(path)/open", query: ["logs": "\(logs)"], body: PolicyJSON.encode(order))
+  /// An earlier release answers with its order, or with nothing.
+  func outlook(asksPeers: Bool) async throws -> RestoreOutlook {
+    let body: [UInt8] = try await send("GET", path, query: ["outlook": "true", "peers": "\(asksPeers)"])
+    return (try? PolicyJSON.decode(RestoreOutlook.self, from: body, what: "outlook")) ?? RestoreOutlook()
+  }
+
+  /// Waits for as long as replication makes progress. Returns whether the region has opened the topics without its quorum.
+  func open(_ order: RestoreOrder, logs: Int, onWait: (String) -> Void) async throws -> Bool {
+    var (last, deadline): (String, NIODeadline) = ("", .distantFuture)
+    while true {
+      let body: [UInt8] = try await send(
+        "POST", "\(path)/open", query: ["logs": "\(logs)", "progress": "true"], body: PolicyJSON.encode(order))
+      let delivery: RestoreDelivery =
+        body.isEmpty ? RestoreDelivery() : try PolicyJSON.decode(RestoreDelivery.self, from: body, what: "answer")
+      guard let obstacle = delivery.obstacle else { return delivery.isAlone }
+      if obstacle != last { (last, deadline) = (obstacle, .now() + retryTime) }
+      guard .now() < deadline else { throw BrokerError.notReady("The topics have not reached the quorum: \(obstacle)") }
+      onWait(obstacle)
+      try await pause(for: TimeAmount.milliseconds(500))
+    }
   }
 
   @discardableResult

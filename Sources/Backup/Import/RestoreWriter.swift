@@ -27,6 +27,9 @@ package final class RestoreWriter: @unchecked Sendable {
   /// For all batches that are being filled, and again for those in flight.
   private static let maximumBytes: Int = 8 << 20
 
+  /// Gets what the restore is waiting for.
+  var onWait: @Sendable (RestoreProgress) -> Void = { _ in }
+  private var space: RestoreSpace = .init()
   private let target: RestoreTarget
   private let loop: any EventLoop
   private var order: RestoreOrder
@@ -45,7 +48,7 @@ package final class RestoreWriter: @unchecked Sendable {
 
   package func create(_ topics: [RestoredTopic]) async throws {
     let order: RestoreOrder = try await storedOrder()
-    _ = try await topics.concurrentMap(atOnce: Self.maximumRequests) { [target] in
+    _ = try await (order.admitsReplication ? [] : topics).concurrentMap(atOnce: Self.maximumRequests) { [target] in
       try await target.create($0, for: order)
     }
     for name in topics.lazy.flatMap(\.logs) where logs[name] == nil { logs[name] = Log(name) }
@@ -59,6 +62,8 @@ package final class RestoreWriter: @unchecked Sendable {
   /// - Parameter entry: a message as its region stored it.
   nonisolated(nonsending) package func append(_ entry: ByteBuffer, to log: Log) async throws {
     precondition(!log.isFinished, "a finished log accepts no entries")
+    // An earlier run has written and compared everything.
+    guard !order.admitsReplication else { return }
     let before: Int = log.batch.bytes.readableBytes
     if before == 0 { filling.logs.append(log) }
     do { try log.batch.add(entry) } catch {
@@ -79,6 +84,7 @@ package final class RestoreWriter: @unchecked Sendable {
   ) async throws {
     try await flush(log)
     log.isFinished = true
+    guard !order.admitsReplication else { return }
     let steps: [RestoreStep] =
       subscriptions.map { .subscribe(subscription: $0) }
       + [.finish(isCompacted: isCompacted, isTerminated: isTerminated)]
@@ -93,8 +99,9 @@ package final class RestoreWriter: @unchecked Sendable {
     }
   }
 
-  /// Waits for all logs, and opens the target to clients.
-  package func open() async throws {
+  /// Waits for all logs, and opens the target to clients. Returns whether it has opened without its quorum.
+  @discardableResult
+  package func open() async throws -> Bool {
     if let name: TopicName = logs.values.lazy.filter({ !$0.isFinished }).map(\.name).min() {
       throw BrokerError(.internalError, "The restore has not finished \(name)")
     }
@@ -102,7 +109,7 @@ package final class RestoreWriter: @unchecked Sendable {
     // The region takes a missing order for a repeated request, and clients can create abandoned topics again.
     let own: RestoreOrder = try await storedOrder()
     guard try await target.stored(own) == own else { throw RestoreSite.notInProgress(in: target.namespace) }
-    try await target.open(own, logs: logs.count)
+    return try await target.open(own, logs: logs.count) { onWait(.replicating($0)) }
   }
 
   private func storedOrder() async throws -> RestoreOrder {
@@ -112,6 +119,7 @@ package final class RestoreWriter: @unchecked Sendable {
 
   private func flush(_ log: Log) async throws {
     guard log.batch.entries > 0 else { return }
+    try await awaitSpace(for: log)
     let (batch, first): (RestoreBatch, Int64) = (exchange(&log.batch, with: RestoreBatch()), log.digest.entries)
     filling.bytes -= batch.bytes.readableBytes
     log.digest.add(batch)
@@ -121,6 +129,24 @@ package final class RestoreWriter: @unchecked Sendable {
       let (batch, previous) = work.withLockedValue { exchange(&$0, with: (RestoreBatch(), nil)) }
       if let stored: Int64 = try await previous?.value, stored >= first + batch.entries { return stored }
       return try await target.append(batch, to: name, after: first, for: order)
+    }
+  }
+
+  private func awaitSpace(for log: Log) async throws {
+    let deadline: NIODeadline = .now() + target.retryTime
+    while true {
+      if space.needsReport(now: .now()) {
+        space.report(try await target.outlook(asksPeers: false).roomBytes, now: .now())
+      }
+      if space.spend(log.batch.bytes.readableBytes) { return }
+      // An earlier run has stored the batch.
+      if try await log.tail?.value ?? 0 >= log.entries { return }
+      guard .now() < deadline else {
+        throw BrokerError.notReady(
+          "The restore would make a bookie read-only: add disk space or bookies, or delete data")
+      }
+      onWait(.awaitingSpace)
+      try await pause(for: TimeAmount.seconds(1))
     }
   }
 

@@ -9,12 +9,16 @@ package enum RestoreProgress: Sendable {
   case creating
   /// The bytes that were copied or found unnecessary, of about ``RestorePlan/bytes``.
   case copying(bytes: Int64)
+  case awaitingSpace
   case comparing(done: Int, of: Int)
+  case replicating(String)
 }
 
 package struct RestoreResult: Sendable {
   package let atMs: Int64
   package let topics: Int
+  /// Whether the region continues alone, so that no other one has the messages yet.
+  package let isAlone: Bool
   package fileprivate(set) var entries: Int64 = 0
   package fileprivate(set) var messages: Int64 = 0
   package fileprivate(set) var bytes: Int64 = 0
@@ -60,6 +64,7 @@ package struct RestoreOperation: MeshOperation {
     try await RestoreTarget(client, namespace: region.namespace).check(plan.order)
     plan.storeWarnings = warnings.compactMap { $0 }
     plan.inbound = try await InboundHistory.read(series, around: plan.atMs)
+    plan.outlook = try await RestoreTarget(client, namespace: region.namespace).outlook(asksPeers: true)
     return plan
   }
 
@@ -70,11 +75,12 @@ package struct RestoreOperation: MeshOperation {
     progress(.creating)
     try await target.begin(plan.order, policies: plan.namespacePolicies)
     let writer = RestoreWriter(target, order: plan.order, on: loop)
+    writer.onWait = progress
     try await writer.create(plan.topics)
     let copied: [SavedTopicID: LogNumbering] = try await copy(plan, with: writer, progress)
     try await finish(plan, copied, with: writer, progress)
-    try await writer.open()
-    return copied.values.reduce(into: RestoreResult(atMs: plan.atMs, topics: plan.topics.count)) {
+    let isAlone: Bool = try await writer.open()
+    return copied.values.reduce(into: RestoreResult(atMs: plan.atMs, topics: plan.topics.count, isAlone: isAlone)) {
       ($0.entries, $0.messages, $0.bytes) = ($0.entries + $1.entries, $0.messages + $1.messages, $0.bytes + $1.bytes)
     }
   }

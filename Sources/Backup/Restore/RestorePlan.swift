@@ -15,6 +15,7 @@ package struct RestorePlan: OperationPlan {
   let namespacePolicies: NamespacePolicies?
   var storeWarnings: [String] = []
   var inbound: InboundHistory?
+  var outlook: RestoreOutlook = .init()
   private let target: RestoreRegion
   private let saved: [TopicCut]
   /// The topics that were themselves being restored at that time.
@@ -75,7 +76,10 @@ package struct RestorePlan: OperationPlan {
     ]
   }
 
-  package var findings: [Finding] { laterData + missingData + limits + missingSettings }
+  package var findings: [Finding] {
+    laterData + missingData + limits + RestoreEffects(target: target, outlook: outlook, bytes: bytes).findings
+      + missingSettings
+  }
 
   private var gaps: [String] {
     cut.logs.sorted { $0.key < $1.key }.flatMap { id, log in

@@ -28,6 +28,8 @@ package final class CopyAudit: Sendable {
 
   /// Until the task is cancelled.
   package func run() async {
+    let restores = Task(on: loop) { [broker] in await SharedRestore.follow(in: broker) }
+    defer { restores.cancel() }
     var tasks: [String: [Task<Void, Never>]] = [:]
     var planned: (policies: UInt64, votes: Int, leads: Bool)?
     for second in 0... {

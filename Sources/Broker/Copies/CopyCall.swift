@@ -41,6 +41,7 @@ enum CopyCall: Codable, Sendable {
     var description: String { "the namespace does not exist there, or is not shared" }
   }
 
+  case restore(news: SharedRestore.News)
   case renew(seen: Lineage.Mark?)
   case standing(seen: Lineage.Mark?)
   case compare(copies: [CopySummary], isThorough: Bool)

@@ -34,6 +34,7 @@ struct CopyResponder: Sendable {
       return namespace
     }
     switch call {
+    case .restore(let news): return try await SharedRestore(admitted(), in: broker).receive(news, from: sender.region)
     case .renew(let seen): return try await renew(seen, for: sender)
     case .standing(let seen):
       do { return try await standing(in: admitted(), seen, for: sender.region) } catch {

@@ -12,6 +12,8 @@ package struct CopyWork: Codable, Sendable {
     case summarize
     case compare(copies: [CopySummary], record: CopyRecord)
     case openStreams
+    /// Finds what the peer lacks of restored topics.
+    case deliver
   }
 
   struct Result: Codable, Sendable {
@@ -61,6 +63,9 @@ package struct CopyWork: Codable, Sendable {
 
   private func run(on name: TopicName, _ broker: Broker) async throws -> Result {
     var result = Result(topic: name)
+    if case .deliver = job, broker.policies.replicationPlan(of: name)?.remoteClusters.contains(peer) == true {
+      try await TopicRestore(broker.topics.existingTopic(name)).requireDelivered(to: peer)
+    }
     guard let policies = broker.resolver.cachedEffectivePolicies(of: name), !name.isSystemTopic,
       !broker.policies.isBeingDeleted(name),
       broker.policies.restoreOrder(of: name) == nil, broker.context.loader.deletions.cached(name)?.awaits(peer) != true
@@ -77,6 +82,7 @@ package struct CopyWork: Codable, Sendable {
     case .compare(let copies, let record):
       guard let theirs = copies.first(where: { $0.topic == name }) else { break }
       return try await compare(with: theirs, record, policies, broker)
+    case .deliver: break
     case .openStreams:
       guard try await broker.topics.loadIfExists(name), let topic = broker.topics.loadedTopic(name) else { break }
       await AuditedCopy.openStreams(of: topic, to: peer)

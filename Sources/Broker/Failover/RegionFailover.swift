@@ -112,8 +112,11 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
 
   package func facts(of namespace: NamespaceName, to target: String) async throws -> FailoverFacts {
     let part = try await askAllBrokers(.facts(target: target), in: namespace)
-    // Pulsar's system topics are never replicated, so they must not stop a failover.
-    let topics: [FailoverFacts.Topic] = part.topics.filter { (try? TopicName($0.name))?.isSystemTopic != true }
+    // Pulsar's system topics are never replicated, and those of a restore have no clients, so they must not stop a failover.
+    let topics: [FailoverFacts.Topic] = part.topics.filter {
+      (try? TopicName($0.name)).map { !$0.isSystemTopic && broker.policies.restoreOrder(of: $0)?.importer == nil }
+        ?? true
+    }
     var facts: FailoverFacts = FailoverFacts(
       topics: topics.sorted { $0.name < $1.name },
       clients: Set(part.clients).sorted { ($0.role, $0.topic, $0.action) < ($1.role, $1.topic, $1.action) },

@@ -69,6 +69,7 @@ package struct TopicGlance: Codable, Sendable {
       facts.libraries = ConnectedLibrary.examples(of: libraries[target.namespace] ?? [])
       var counts: [Flaw: Int] = [:]
       facts.topics = facts.topics.sorted { $0.name < $1.name }.filter { topic in
+        guard (try? TopicName(topic.name)).flatMap(broker.policies.restoreOrder)?.importer == nil else { return false }
         let flaws: [Flaw] = Self.flaws(of: topic)
         for flaw in flaws { counts[flaw, default: 0] += 1 }
         return flaws.contains { counts[$0, default: 0] <= Self.examples }

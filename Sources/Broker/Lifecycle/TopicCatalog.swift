@@ -63,7 +63,7 @@ public final class TopicCatalog: Sendable {
     guard createIfMissing, isReplicator || resolver.autoCreation(namespace).isAllowed else {
       throw BrokerError.topicNotFound(name)
     }
-    try context.policies.requireNoRestore(of: name)
+    try context.policies.requireNoRestore(of: name, forReplication: isReplicator)
     try await requireRoom(in: name.namespace, namespace)
     return nil
   }

@@ -53,7 +53,7 @@ public final class TopicCreator: Sendable {
   public func createPartitionedTopic(
     _ name: TopicName, partitions: Int, properties: NameMap<String>, isLocalOnly: Bool
   ) async throws {
-    try context.policies.requireNoRestore(of: name)
+    try context.policies.requireNoRestore(of: name, forReplication: true)
     guard partitions > 0 else {
       throw BrokerError(.preconditionFailed, "Number of partitions should be more than 0")
     }
@@ -85,7 +85,7 @@ public final class TopicCreator: Sendable {
 
   /// Adds partitions. With `isLocalOnly`, this region does not add them in Pulsar clusters.
   public func updatePartitions(_ name: TopicName, to partitions: Int, isLocalOnly: Bool) async throws {
-    try context.policies.requireNoRestore(of: name)
+    try context.policies.requireNoRestore(of: name, forReplication: true)
     guard partitions <= context.configuration.maxNumPartitionsPerPartitionedTopic else {
       throw BrokerError(
         .preconditionFailed,

@@ -267,7 +267,7 @@ public final class TopicDeleter: Sendable {
     try await witness(in: namespace)?.willDelete(namespace)
     for root in SchemaStore.roots + [
       SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root, AbortStore.root, LocalDeletions.root,
-      LocalDeletions.seriesRoot,
+      LocalDeletions.seriesRoot, SharedRestore.root,
     ] {
       for key in try await context.metadata.keys(prefix: "\(root)\(namespace)/") {
         try check()

@@ -82,7 +82,7 @@ package final class TopicProvider: Sendable {
   func sessionTopic(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false, near: (any EventLoop)? = nil)
     async throws -> LoadedTopic
   {
-    try context.policies.requireNoRestore(of: name)
+    try context.policies.requireNoRestore(of: name, forReplication: isReplicator)
     guard !isReplicator, !directory.isLoaded(name) else {
       return try await topic(name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
     }

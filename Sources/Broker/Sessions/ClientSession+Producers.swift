@@ -60,6 +60,8 @@ extension ClientSession {
       if let region = spec.sendingRegion {
         try await self.broker.linkAdmission.requireAccepted(region, of: topicName, broughtBy: principal)
         try await self.broker.linkAdmission.requireNoPendingDeletion(of: topicName, in: region)
+        try await SharedRestore(topicName.namespace, in: self.broker).admitStream(
+          of: topicName, tag: spec.metadata[ReplicatorStreamProperty.restoreOrder])
       }
       guard spec.isFromReplicator else {
         return try await self.broker.router.admit(.producer, to: topicName.namespace) {

@@ -7,8 +7,10 @@ extension PolicyStore {
     return order.covers(topic) ? order : nil
   }
 
-  package func requireNoRestore(of topic: TopicName) throws(BrokerError) {
-    if restoreOrder(of: topic) != nil { throw RestoreOrder.refusal(of: topic) }
+  package func requireNoRestore(of topic: TopicName, forReplication: Bool = false) throws(BrokerError) {
+    if let order = restoreOrder(of: topic), !(forReplication && order.admitsReplication) {
+      throw RestoreOrder.refusal(of: topic)
+    }
   }
 }
 

@@ -139,7 +139,9 @@ public final class PolicyStore: Sendable {
   /// What is set on `topic` itself (for a partition: on its partitioned topic), local over global; nil if nothing is.
   public func cachedTopicPolicies(for topic: TopicName) -> TopicPolicies? {
     let own: TopicPolicies? = cachedTopicPolicyRecord(for: topic)?.effective(in: localCluster)
-    if restoreOrder(of: topic)?.holds(topic) == true { return (own ?? TopicPolicies()).duringRestore(in: localCluster) }
+    if restoreOrder(of: topic)?.imports(topic) == true {
+      return (own ?? TopicPolicies()).duringRestore(in: localCluster)
+    }
     guard topic.isSystemTopic else { return own }
     // A Pulsar cluster would act on the messages of such a topic, so it is never replicated.
     var policies: TopicPolicies = own ?? TopicPolicies()

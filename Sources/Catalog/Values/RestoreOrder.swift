@@ -7,6 +7,9 @@ package struct RestoreOrder: Codable, Hashable, Sendable {
     case abandoning
   }
 
+  /// An order is part of the namespace's record, and is searched for each of its topics.
+  package static let maximumListedTopics: Int = 1000
+
   /// Equal for two commands exactly if they restore the same entries.
   package var id: String
   /// The backup's URL.
@@ -18,6 +21,10 @@ package struct RestoreOrder: Codable, Hashable, Sendable {
   package var stage: Stage = .reserving
   /// Set by the region. It distinguishes this restore from an abandoned one with the same ID.
   package var startedAtMs: Int64 = 0
+  /// The region that writes the topics, if the others keep them closed too.
+  package var importer: String?
+  /// True once that region has written them, and always in the others.
+  package var isReplicating: Bool?
 
   package init(id: String, source: String, atMs: Int64, topics: [TopicName]?) {
     (self.id, self.source, self.atMs, self.topics) = (id, source, atMs, topics)
@@ -29,6 +36,13 @@ package struct RestoreOrder: Codable, Hashable, Sendable {
 
   /// Whether everything that is stored under the name was written by this restore.
   package func holds(_ topic: TopicName) -> Bool { stage != .reserving && covers(topic) }
+
+  /// Identifies the order in all regions.
+  package var tag: String { "\(startedAtMs)" }
+  package var admitsReplication: Bool { isReplicating == true && stage == .importing }
+
+  /// Whether only the restore may change the topic.
+  package func imports(_ topic: TopicName) -> Bool { holds(topic) && !admitsReplication }
 
   package static func advice(in namespace: NamespaceName) -> String {
     "repeat its command to finish it, or run `meridian backup abandon-restore \(namespace)`"

@@ -127,7 +127,8 @@ extension Link {
   /// - Returns: the position up to which the remote has everything; `nil` if it has nothing or does not say.
   func openStream(
     of topic: TopicName, partitions: Int, gaps: ReplicationGaps? = nil, onlyExisting: Bool = false,
-    isCompacted: Bool = false, restored: String? = nil, isRefilled: Bool = false, origin: OriginKey? = nil,
+    isCompacted: Bool = false, restored: String? = nil, isRefilled: Bool = false, restoreOrder: String? = nil,
+    origin: OriginKey? = nil,
     producerID: UInt64,
     epoch: UInt64, on connection: PulsarConnection, onAnswer: (@Sendable (Int64, Vouch) -> Void)? = nil
   ) -> EventLoopFuture<OriginStamp?> {
@@ -149,6 +150,7 @@ extension Link {
       if onlyExisting { properties.append((ReplicatorStreamProperty.onlyExisting, "true")) }
       if let restored { properties.append((ReplicatorStreamProperty.restored, restored)) }
       if isRefilled { properties.append((ReplicatorStreamProperty.refilled, "true")) }
+      if let restoreOrder { properties.append((ReplicatorStreamProperty.restoreOrder, restoreOrder)) }
       if isCompacted { properties.append((ReplicatorStreamProperty.compacted, "true")) }
       if partitions > 0 { properties.append((ReplicatorStreamProperty.partitions, String(partitions))) }
       if let gaps, gaps.count > 0 {

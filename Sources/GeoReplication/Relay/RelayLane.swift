@@ -126,7 +126,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     window.begin(roundTrip: link.status.pathRoundTrip)
     link.openStream(
       of: topic.name, partitions: 0, onlyExisting: true, isCompacted: topic.compactor.isRequiredOfCopies,
-      origin: route.origin,
+      restoreOrder: TopicRestore(topic).tag, origin: route.origin,
       producerID: stream.producerID,
       epoch: 0, on: connection
     ).whenComplete { [self] result in

@@ -87,6 +87,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
       markDelete: inView ?? cursor.markDelete, lastStored: saved.lastStored, head: topic.log.lastConfirmed,
       dropped: saved.dropped, remote: saved.remote,
       epoch: UInt64(max(0, nowMs)) << 16, configuration: configuration.replicator, now: .now(), nowMs: nowMs)
+    if let (through, atMs) = TopicRestore(topic).imported { state.lag.noteImport(through: through, atMs: atMs) }
   }
 
   private var isStopped: Bool { state.stage == .stopped }
@@ -256,7 +257,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
           onlyExisting: keepsDeleted || state.stage.isReportingIdle,
           isCompacted: topic.compactor.isRequiredOfCopies && topic.localCounters.messages > 0,
           restored: state.remote.isNew(connection.peer?.incarnation) ? RestoredKeys.announcement(of: topic) : nil,
-          isRefilled: topic.restoredThrough != nil,
+          isRefilled: topic.restoredThrough != nil, restoreOrder: TopicRestore(topic).tag,
           producerID: stream.producerID, epoch: epoch, on: connection,
           onAnswer: { stream.noteAnswer(promised: $0, $1) }
         ).whenComplete { [weak self] result in

@@ -41,6 +41,8 @@ struct ClockTrack: Sendable {
   private var lastNoteMs: Int64
   /// What held for entries up to a position, oldest first.
   private var former: [Period] = []
+  /// Entries from a backup have their first timestamps, but have waited only since the restore.
+  var imported: (through: Position, atMs: Int64)?
 
   init(now: NIODeadline, nowMs: Int64) {
     lastNoteMs = Self.milliseconds(now)
@@ -85,6 +87,8 @@ struct ClockTrack: Sendable {
   /// When the entry at `position`, stored at `storedAtMs` by the wall clock, was stored by the loop's clock, in
   /// milliseconds: negative if that was before the machine started.
   func bornAtMs(_ position: Position, storedAtMs: Int64) -> Int64 {
+    var storedAtMs: Int64 = storedAtMs
+    if let imported, position <= imported.through { storedAtMs = imported.atMs }
     guard let period = former.first(where: { position <= $0.through }) else {
       return Self.subtract(offset, from: storedAtMs)
     }

@@ -58,6 +58,8 @@ public struct LagState: Sendable {
     clock.note(now: now, nowMs: nowMs, head: head, done: done)
   }
 
+  mutating func noteImport(through: Position, atMs: Int64) { clock.imported = (through, atMs) }
+
   /// When an entry was stored, by the loop's clock: never later than now, when it is seen.
   func bornAtMs(_ position: Position, storedAtMs: Int64, now: NIODeadline) -> Int64 {
     min(clock.bornAtMs(position, storedAtMs: storedAtMs), ClockTrack.milliseconds(now))

@@ -31,7 +31,8 @@ struct ConfigurationChecks {
       Finding(
         .restore, .warning, of: .init(region: status.region, namespace: $0),
         "the restore into \($0) is unfinished, so its topics are closed to clients",
-        remedy: "If its command has stopped, repeat it, or run `meridian backup abandon-restore \($0)`.")
+        remedy:
+          "If its command has stopped, repeat it in the active region, or run `meridian backup abandon-restore \($0)`.")
     }
   }
 

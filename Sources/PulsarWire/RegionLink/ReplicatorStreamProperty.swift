@@ -16,4 +16,6 @@ public enum ReplicatorStreamProperty {
   package static let restored: String = "meridian.restored"
   /// The sender's log holds its own earlier entries at new positions.
   package static let refilled: String = "meridian.refilled"
+  /// The restore from a backup that keeps the sender's topic closed.
+  package static let restoreOrder: String = "meridian.restoreOrder"
 }

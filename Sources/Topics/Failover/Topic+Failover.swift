@@ -38,6 +38,8 @@ extension Topic {
   /// Returns when the topic has done what `home` asks of this region. Throws what is missing at the deadline.
   package func settle(_ home: NamespaceHome, until deadline: NIODeadline) async throws {
     try await awaitFence(isClient: false)
+    // Its restore starts again in the next region.
+    guard await perform({ TopicRestore($0).tag }) == nil else { return }
     let target = home.transition.flatMap { $0.to == localCluster ? nil : $0.to }
     if let target { await perform { $0.drainable(to: target)?.retryNow() } }
     while let obstacle = try await onLoop({ try $0.obstacle(to: home, drainingTo: target) }) {

@@ -131,7 +131,7 @@ package struct ProducerRegistry: Sendable {
       try topic.requireOpen()
       // Before the producer's schema is registered.
       try topic.requireNoRefillHold(of: TopicProducer.Kind(spec))
-      try TopicRestore(topic).requireFinished()
+      try TopicRestore(topic).requireFinished(forReplication: spec.isFromReplicator)
     }
   }
 

@@ -23,7 +23,7 @@ package struct StandbyCopy: Sendable {
 
   /// The destination that is far behind while the only other one keeps up.
   package static func straggler(of topic: Topic) -> String? {
-    guard topic.runningReplicators.count == 2 else { return nil }
+    guard topic.runningReplicators.count == 2, TopicRestore(topic).tag == nil else { return nil }
     let lags: [String: Double] = topic.runningReplicators.compactMapValues {
       ($0 as? any DrainableReplicator)?.unconfirmedBacklog?.seconds
     }
@@ -42,6 +42,7 @@ package struct StandbyCopy: Sendable {
   }
 
   private static func loss(_ progress: ReplicatorProgress, of topic: Topic) -> String? {
+    guard TopicRestore(topic).tag == nil else { return nil }
     if progress.hasLostEntries { return "it has lost messages, which are being sent again" }
     if let order = topic.refillOrder, order.purpose == .refill, order.region == progress.region {
       return "it is being refilled"
@@ -75,7 +76,9 @@ package struct StandbyCopy: Sendable {
     return nil
   }
 
-  private var isDestination: Bool { topic.sharedPolicies.value.plan.remoteClusters.contains(region) }
+  private var isDestination: Bool {
+    topic.sharedPolicies.value.plan.remoteClusters.contains(region) && TopicRestore(topic).tag == nil
+  }
 
   private func shortfall(through mark: Position) -> String? {
     // The next owner may already have messages that this one does not know.

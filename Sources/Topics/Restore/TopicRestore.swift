@@ -2,6 +2,7 @@ import Bytes
 import Catalog
 import Compaction
 import EventLoops
+import Failover
 import PulsarWire
 import TopicLog
 
@@ -29,14 +30,25 @@ package struct TopicRestore: Sendable {
     topic.sharedPolicies.value.common.restore.flatMap { $0.holds(topic.name) ? $0 : nil }
   }
 
-  func requireFinished() throws(BrokerError) {
-    if order != nil { throw RestoreOrder.refusal(of: topic.name) }
+  /// Nil unless the topic is closed to clients. Failovers and quorums then leave it out.
+  package var tag: String? { order?.tag }
+
+  /// The last entry that came from a backup, and when.
+  package var imported: (through: Position, atMs: Int64)? {
+    let saved: [String: Int64] = topic.progressCursor.properties
+    return saved[.importedLedger, .importedEntry].map { ($0, saved[.importedAtMs] ?? 0) }
+  }
+
+  func requireFinished(forReplication: Bool = false) throws(BrokerError) {
+    if let order, !(forReplication && order.admitsReplication) { throw RestoreOrder.refusal(of: topic.name) }
   }
 
   /// Throws unless the topic is closed for this restore. A delayed request must not change a topic that has opened.
   package func requireClosed(for expected: RestoreOrder) throws(BrokerError) {
     try topic.requireOpen()
-    guard order == expected else { throw .notReady("Topic \(topic.name) is not closed for this restore: try again") }
+    guard order == expected, !expected.admitsReplication else {
+      throw .notReady("Topic \(topic.name) is not closed for this restore: try again")
+    }
     topic.usage.noteUse()
   }
 
@@ -74,7 +86,34 @@ package struct TopicRestore: Sendable {
 
   /// Afterwards no load replays the restored entries, so deduplication never learns their sequence IDs.
   package func saveProgress() async throws {
-    await topic.perform { $0.snapshots.markChanged() }
+    await topic.perform { topic in
+      topic.snapshots.markChanged()
+      topic.progressCursor.properties[.importedLedger, .importedEntry] = topic.writer.position
+      topic.progressCursor.properties[.importedAtMs] = WallClock.nowMs()
+      // No producer waits for them, or would send them again if an election hid them as late.
+      topic.quorum?.forgetUnsettled(through: topic.writer.position)
+    }
     try await topic.snapshots.save()
+    try await topic.progressCursor.flush()
+  }
+
+  /// Throws unless the region has all messages and replicated subscriptions. From any thread.
+  package func requireDelivered(to region: String) async throws {
+    try await topic.onLoop { topic in
+      topic.usage.noteUse()
+      guard let replicator = topic.runningReplicators[region], let drainable = replicator as? any DrainableReplicator
+      else {
+        throw BrokerError.notReady("replication to \(region) has not started")
+      }
+      drainable.retryNow()
+      guard replicator.progress?.gaps.isEmpty != false else {
+        throw BrokerError.notReady("\(region) has a replication gap; raise the backlog limit, and abandon the restore")
+      }
+      guard case let messages = drainable.unconfirmedBacklog?.messages, messages != 0 else { return }
+      throw BrokerError.notReady(
+        "\(messages.map { "\($0)" } ?? "some") messages have not reached \(region)"
+          + (drainable.stallReason.map { " (\($0))" } ?? ""))
+    }
+    try await topic.subscriptionSync.flush(to: region)
   }
 }

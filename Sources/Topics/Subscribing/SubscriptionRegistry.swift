@@ -175,7 +175,7 @@ package struct SubscriptionRegistry: Sendable {
     try requireSubscriptionName(name)
     let future = try await topic.onLoop { topic -> EventLoopFuture<Subscription> in
       try topic.requireOpen()
-      try TopicRestore(topic).requireFinished()
+      try TopicRestore(topic).requireFinished(forReplication: replication != nil)
       if let existing = self[name], !existing.isClosed {
         return topic.eventLoop.makeSucceededFuture(existing)
       }

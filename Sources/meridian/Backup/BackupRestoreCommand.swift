@@ -17,7 +17,8 @@ struct BackupRestoreCommand: AsyncParsableCommand {
       nor access to the store. It needs a superuser credential for the region.
 
       No topic is overwritten, and the new ones stay closed to clients until they equal
-      the backup. Repeat the command to continue an interrupted restore. Message IDs
+      the backup, and a replication quorum has them. It pauses if the disks are nearly full.
+      Repeat the command in the active region to continue an interrupted restore. Message IDs
       change. Consumers get again what they acknowledged outside transactions in about
       the last backup interval.
 

@@ -20,11 +20,13 @@ struct RestoreReport: Encodable {
   private let topics: Int?
   private let messages: Int64?
   private let bytes: Int64?
+  private let withoutQuorum: Bool?
 
   /// - Parameter done: nil after a dry run.
   init(_ plan: RestorePlan, _ done: RestoreResult?) {
     result = done == nil ? .planned : plan.isPartial || plan.omitsMessages ? .partial : .complete
     (series, region, namespace, atMs) = (plan.series.id, plan.region, "\(plan.namespace)", plan.atMs)
+    withoutQuorum = done?.isAlone == true ? true : nil
     (steps, findings) = (plan.steps, plan.findings)
     (lost, mayLackRegions) = (plan.losses, plan.lackedRegions)
     (topics, messages, bytes) = (done?.topics, done?.messages, done?.bytes)
@@ -35,7 +37,10 @@ struct RestoreReport: Encodable {
     let caveats: [String] = mayLackRegions.map { "\nIt may lack messages of \($0)." } + lost.map { "\nLost: \($0)" }
     return "\(result == .partial ? "Partially restored" : "Restored") \(namespace) in \(region) to "
       + "\(BackupWindow.time(atMs)): \(Humanize.counted(topics, "topic")), \(Humanize.counted(messages, "message")), "
-      + "\(Humanize.bytes(Double(bytes))).\(caveats.joined())"
+      + "\(Humanize.bytes(Double(bytes)))."
+      + (withoutQuorum == true
+        ? " \(region) continues alone, so the topics opened without their replication quorum." : "")
+      + caveats.joined()
   }
 
   static func lines(of plan: RestorePlan, sinceMs: Int64?, at url: String) -> [String] {
@@ -63,6 +68,8 @@ struct RestoreMeter: Sendable {
     case .creating: show("Creating the topics", "")
     case .copying(let bytes):
       show("Copying", "\(Humanize.bytes(Double(min(bytes, totalBytes)))) of \(Humanize.bytes(Double(totalBytes)))")
+    case .awaitingSpace: show("Paused", "waiting for disk space")
+    case .replicating(let obstacle): show("Replicating", obstacle)
     case .comparing(let done, let total): show("Comparing with the backup", "\(done + 1) of \(total)")
     }
   }

@@ -1,8 +1,6 @@
 /// A fault of the product that mixes find. Each has a directed test in `KnownIssueTests`. Delete its case with the fix, so
 /// that seeds fail again if it returns.
 enum KnownIssue: String, CaseIterable {
-  /// An election hides restored messages. `LogImport` leaves them unsettled, so `WithdrawalRule` expects a resend.
-  case hiddenRestore
   /// The active region returns to a snapshot from before `auto disable`, and never serves again. Its old vote needs a
   /// lease, but the other voters have deleted theirs, so none grants one or confirms another `disable`.
   case restoredVote
@@ -17,9 +15,6 @@ enum KnownIssue: String, CaseIterable {
     case .remedy
     where breach.causes.contains(.operation(.restoreMetadata)) && breach.text.contains("schema was deleted"):
       self = .adoptedSchema
-    case .subscription, .log, .table, .tornCommit:
-      guard breach.causes.contains(.operation(.restoreTopic)) else { return nil }
-      self = .hiddenRestore
     default: return nil
     }
   }
