@@ -18,7 +18,7 @@ extension BackupPolicy {
 extension NamespacePolicies {
   /// Throws if these rules stop a backup that the earlier ones permit.
   package func requireBackupContinues(after old: NamespacePolicies, in region: String) throws(PolicyError) {
-    guard let backup, backup.residencyRefusal(old, limits: .unlimited, local: region) == nil,
+    guard let backup = self.backup, backup.residencyRefusal(old, limits: .unlimited, local: region) == nil,
       let reason = backup.residencyRefusal(self, limits: .unlimited, local: region)
     else { return }
     throw PolicyError(
