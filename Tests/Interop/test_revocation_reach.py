@@ -42,7 +42,7 @@ def test_join_and_apply_copy_revocations(sites, tmp_path):
     revoke_only_in(sites.eu, "late")
     assert differing(sites) == {"us", "w"}
     (tmp_path / "mesh.yaml").write_text("regions:\n  us:\n  eu:\nwitness: w\nlinks:\n  - { between: [us, eu] }\n")
-    assert "us: new revocation" in sites.run("mesh", "apply", tmp_path / "mesh.yaml")
+    assert "us: new revocation" in sites.run("mesh", "apply", tmp_path / "mesh.yaml", "--yes")
     assert not any(accepts(site.admin_port, sites.us.token("late")) for site in sites.all)
     assert not differing(sites)
 
