@@ -98,7 +98,10 @@ def test_a_period_is_not_shortened_by_a_slip(sites, name, store, policy, tmp_pat
     before = sites.us.admin("GET", f"namespaces/{name}/{policy}")
     assert "6m for minutes, or 180d for months" in cli(sites, f"{command} --keep 6M", code=64)
     file, place = tmp_path / "mesh.yaml", "to: 'file:///v', keyFile: /k, " if policy == "backup" else ""
-    file.write_text(f"regions: [us]\nnamespaces:\n  {name}:\n    policies:\n      {policy}: {{ {place}keep: 1M }}\n")
+    file.write_text(
+        f"regions: {{ us: {{}} }}\ntenants: {{ acme: {{}} }}\nnamespaces:\n  {name}:\n    policies:\n"
+        f"      {policy}: {{ {place}keep: 1M }}\n"
+    )
     assert "minutes or months" in sites.run("mesh", "apply", file, "--dry-run", code=1)
 
     ours, theirs = pty.openpty()
@@ -128,9 +131,10 @@ def test_a_tenant_admin_neither_stops_a_backup_nor_blocks_its_restore(sites, nam
 
 
 def test_policy_sync_does_not_stop_a_backup(sites, store):
+    sites.run("replication", "enable", "acme/synced", "--regions", "us,eu")
     cli(sites, f"backup enable acme/synced --to {store} --location us")
     assert as_tenant(sites.eu, "acme/synced/residencyDeny", ["us"]).ok
-    eventually(lambda: "stops the backup" in (sites.us.directory / "log").read_text())
+    eventually(lambda: "stops the backup" in (sites.eu.directory / "log").read_text())
     assert not sites.us.admin("GET", "namespaces/acme/synced/residencyDeny")
 
 
