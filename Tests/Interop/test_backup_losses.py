@@ -125,4 +125,4 @@ def test_a_time_at_which_a_region_was_down(broker, tmp_path, release):
     for output in (restore(f"--at={during}"), restore()):
         assert f"{ORDERS} in eu" in output and "2 messages" in output
     output = restore(f"--at={during}", f"--series={series}")
-    assert "1 message," in output and "It may lack messages of eu" in output
+    assert "1 message," in output and "It may lack messages of eu." in output.splitlines()

@@ -8,7 +8,7 @@ extension InboundHistory {
     guard lacking.isEmpty else {
       return [
         Finding(
-          .operation, .warning, "\(region) was down or behind around that time, so the restore may lack",
+          .operation, .warning, "\(region) was down, behind or out of contact, so the restore may lack",
           items: lacking.map(\.description),
           remedy: "Choose a time after that period, or that region's own series: see 'meridian backup list'.")
       ]

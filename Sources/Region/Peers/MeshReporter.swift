@@ -89,16 +89,16 @@ package final class MeshReporter: MeshReporting {
     let known: ReportBook.Contents = contents()
     for other in known.statuses {
       let rows: [NamespaceLag] = other.status.report.namespaces
-      guard let row = rows.first(where: { $0.to == replication.region && $0.namespace == "\(namespace)" }) else {
-        // A region that has nothing to send may report no row.
-        let contact: SourceContact? = known.contacts.first { $0.origin == other.status.origin }
-        if let throughMs = contact?.completeThroughMs["\(namespace)"], throughMs > 0 {
-          lag[other.status.region] = max(0, other.status.sampledAtMs &- throughMs) &+ other.ageMs
-        }
-        continue
+      let row: NamespaceLag? = rows.first { $0.to == replication.region && $0.namespace == "\(namespace)" }
+      let contact: SourceContact? = known.contacts.first { $0.origin == other.status.origin }
+      if let seconds = row?.behindSeconds {
+        lag[other.status.region] = Int64(exactly: (seconds * 1000 + Double(other.ageMs)).rounded()) ?? -1
+      } else if let throughMs = contact?.completeThroughMs["\(namespace)"], throughMs > 0 {
+        // A report has no row before the first topic, and no lag while a replicator starts.
+        lag[other.status.region] = max(0, other.status.sampledAtMs &- throughMs) &+ other.ageMs
+      } else if row != nil {
+        lag[other.status.region] = -1
       }
-      lag[other.status.region] =
-        row.behindSeconds.flatMap { Int64(exactly: ($0 * 1000 + Double(other.ageMs)).rounded()) } ?? -1
     }
     return lag
   }

@@ -80,7 +80,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     fflush(nil)
     let result: RestoreResult? = dryRun ? nil : try await carryOut(plan, of: operation)
     let report = RestoreReport(plan, result)
-    if admin.json { try JSONOutput.print(report) } else { print(report.closingLine) }
+    if admin.json { try JSONOutput.print(report) } else { Output.lines([report.closingLine] + report.caveats) }
     if !plan.losses.isEmpty { throw ExitCode(1) }
   }
 

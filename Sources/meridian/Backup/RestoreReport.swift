@@ -34,13 +34,16 @@ struct RestoreReport: Encodable {
 
   var closingLine: String {
     guard let topics, let messages, let bytes else { return "Dry run: nothing was changed." }
-    let caveats: [String] = mayLackRegions.map { "\nIt may lack messages of \($0)." } + lost.map { "\nLost: \($0)" }
     return "\(result == .partial ? "Partially restored" : "Restored") \(namespace) in \(region) to "
       + "\(BackupWindow.time(atMs)): \(Humanize.counted(topics, "topic")), \(Humanize.counted(messages, "message")), "
       + "\(Humanize.bytes(Double(bytes)))."
       + (withoutQuorum == true
         ? " \(region) continues alone, so the topics opened without their replication quorum." : "")
-      + caveats.joined()
+  }
+
+  /// Repeats after the result what is missing, because the plan shortens its lists.
+  var caveats: [String] {
+    result == .planned ? [] : mayLackRegions.map { "It may lack messages of \($0)." } + lost.map { "Lost: \($0)" }
   }
 
   static func lines(of plan: RestorePlan, sinceMs: Int64?, at url: String) -> [String] {
