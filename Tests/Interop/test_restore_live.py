@@ -6,6 +6,7 @@ import datetime
 import random
 import subprocess
 
+import pulsar
 import pytest
 from auto_drills import TIMEOUT, AutoDrill, Voters
 from backups import QUICK, Vault, read_all
@@ -27,17 +28,21 @@ def voters(tmp_path_factory):
 class Backup:
     """Has the topic `t` with a backlog of `COUNT` messages, which it then deletes everywhere."""
 
-    def __init__(self, drill, partitions=0):
-        self.drill, self.vault, self.us = drill, Vault(drill.directory), drill.voters.us
+    def __init__(self, drill, partitions=0, schema=None, vault=None, regions=("us",)):
+        self.drill, self.vault, self.us = drill, vault or Vault(drill.directory), drill.voters.us
         path = f"persistent/{drill.namespace}/t" + "/partitions" * partitions
         drill.voters.run(
             "backup", "enable", drill.namespace, "--to", self.vault.url, *self.vault.options, "--context=us"
         )
         if partitions:
             self.us.admin("PUT", path, partitions)
+        if schema:
+            with contextlib.closing(self.us.client()) as client:
+                client.create_producer(f"{drill.namespace}/t", schema=schema).send("typed")
         publish(drill, "t", range(COUNT))
         self.at = datetime.datetime.now(datetime.UTC) + datetime.timedelta(milliseconds=1)
-        drill.cli("backup status", "--wait --context=us")
+        for region in regions:
+            drill.cli("backup status", f"--wait --context={region}")
         self.us.admin("DELETE", f"{path}?force=true&allRegions=true")
         eventually(lambda: drill.voters.eu.admin("GET", f"persistent/{drill.namespace}") == [], TIMEOUT)
 
@@ -54,7 +59,7 @@ def is_closed(drill, region):
 
 
 def stored(drill, region, topic):
-    return drill.voters[region].admin("GET", f"persistent/{drill.namespace}/{topic}/internal-info")["numberOfEntries"]
+    return drill.voters[region].admin("GET", f"persistent/{drill.namespace}/{topic}/internalStats")["numberOfEntries"]
 
 
 def test_a_restore_ends_when_the_quorum_has_it(voters):
@@ -89,9 +94,46 @@ def test_repeating_a_restore_after_a_failover_finishes_it(voters, partitions):
         first.result()
         eventually(lambda: not is_closed(drill, "us"), TIMEOUT)
         drill.await_ok()
+        assert drill.voters.eu.admin("GET", f"persistent/{drill.namespace}/t/retention")["retentionSizeInMB"] == -1
         assert [stored(drill, region, log) for region in voters.regions] == [COUNT + 1] * 2
         drill.cli("failover run", "--to=us --yes")
         assert_backlog(drill, "us", "t", range(COUNT + 1))
+
+
+def test_a_topic_with_a_schema_reaches_the_quorum(voters):
+    with AutoDrill(voters, "schema") as drill:
+        assert "continues alone" not in Backup(drill, schema=pulsar.schema.StringSchema()).restore("us")
+        assert voters.eu.admin("GET", f"schemas/{drill.namespace}/t/schema")["type"] == "STRING"
+        assert_backlog(drill, "us", "t", range(COUNT))
+
+
+def test_a_deleted_topic_comes_from_the_region_that_was_active(voters):
+    with AutoDrill(voters, "series") as drill:
+        vault = Vault(drill.directory)
+        voters.run("backup", "enable", drill.namespace, "--to", vault.url, *vault.options, "--context=eu")
+        drill.cli("backup status", "--wait --context=eu")
+        backup = Backup(drill, vault=vault, regions=("us", "eu"))
+        drill.cli("failover run", "--to=eu --yes")
+        for region in voters.regions:
+            drill.cli("backup status", f"--wait --context={region}")
+        assert f"{drill.namespace} in us" in backup.restore("eu")
+        assert_backlog(drill, "eu", "t", range(COUNT))
+
+
+def test_an_abandoned_restore_can_be_repeated(voters):
+    with AutoDrill(voters, "abandon") as drill, concurrent.futures.ThreadPoolExecutor() as pool:
+        backup = Backup(drill)
+        backup.throttle(1)
+        first = pool.submit(backup.restore, "us", code=1)
+        eventually(lambda: stored(drill, "eu", "t") > 0, TIMEOUT)
+        drill.cli("backup status", "--wait --context=us")
+        drill.cli("backup abandon-restore", "--yes --context=us")
+        first.result()
+        backup.throttle(-1)
+        eventually(lambda: not is_closed(drill, "eu"), TIMEOUT)
+        drill.cli("backup status", "--wait --context=us")
+        backup.restore("us")
+        assert_backlog(drill, "us", "t", range(COUNT))
 
 
 def test_the_backlog_limit_counts_from_the_restore(voters):

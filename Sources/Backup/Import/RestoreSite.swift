@@ -26,7 +26,8 @@ package struct RestoreSite: Sendable {
     return RestoreOutlook(
       roomBytes: RestoreOutlook.room(
         on: broker.bookies, replicas: policies?.persistence?.bookkeeperWriteQuorum ?? replicas),
-      earlierReleases: asksPeers && policies?.replicationQuorum != nil ? await shared.earlierReleases() : [])
+      earlierReleases: asksPeers && policies?.replicationQuorum != nil ? await shared.earlierReleases() : [],
+      sharesIDs: policies?.home?.series != nil)
   }
 
   // MARK: Beginning
@@ -283,6 +284,7 @@ package struct RestoreSite: Sendable {
       try await shared.end(order, isOpened: false)
       try await shared.exchange()
       if try await shared.wasOpened(order.tag) { throw Self.notInProgress(in: namespace) }
+      for topic in order.topics ?? [] { try await store.deleteTopicPolicies(topic, keepingGlobal: true) }
       return
     }
     let policies: NamespacePolicies = try await store.updateNamespace(namespace) {

@@ -7,6 +7,7 @@ package struct RestoreOutlook: Codable, Sendable {
   var roomBytes: Int64?
   /// The regions that cannot keep the topics closed.
   var earlierReleases: [String] = []
+  var sharesIDs: Bool = false
 
   /// Ledgers spread evenly, so the fullest disk decides. Bookies on one host with the same size probably share it.
   static func room(on bookies: [BookieInfo], replicas: Int) -> Int64? {

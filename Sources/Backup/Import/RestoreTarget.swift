@@ -81,14 +81,14 @@ package struct RestoreTarget: Sendable {
 
   /// Waits for as long as replication makes progress. Returns whether the region has opened the topics without its quorum.
   func open(_ order: RestoreOrder, logs: Int, onWait: (String) -> Void) async throws -> Bool {
-    var (last, deadline): (String, NIODeadline) = ("", .distantFuture)
+    var (seen, deadline): (Set<String>, NIODeadline) = ([], .distantFuture)
     while true {
       let body: [UInt8] = try await send(
         "POST", "\(path)/open", query: ["logs": "\(logs)", "progress": "true"], body: PolicyJSON.encode(order))
       let delivery: RestoreDelivery =
         body.isEmpty ? RestoreDelivery() : try PolicyJSON.decode(RestoreDelivery.self, from: body, what: "answer")
       guard let obstacle = delivery.obstacle else { return delivery.isAlone }
-      if obstacle != last { (last, deadline) = (obstacle, .now() + retryTime) }
+      if seen.insert(obstacle).inserted { deadline = .now() + retryTime }
       guard .now() < deadline else { throw BrokerError.notReady("The topics have not reached the quorum: \(obstacle)") }
       onWait(obstacle)
       try await pause(for: TimeAmount.milliseconds(500))

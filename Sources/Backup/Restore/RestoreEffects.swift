@@ -35,7 +35,7 @@ struct RestoreEffects {
   }
 
   private var sharedIDs: Finding? {
-    guard let home = target.existing?.home, home.series != nil else { return nil }
+    guard outlook.sharesIDs else { return nil }
     return Finding(
       .operation, .warning,
       "The next failover will change the shared message IDs of every topic in \(target.namespace)",

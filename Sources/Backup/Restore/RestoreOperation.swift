@@ -51,16 +51,21 @@ package struct RestoreOperation: MeshOperation {
     guard !request.withGrants || region.existing == nil else {
       throw BackupError(.invalid, "--with-grants needs a new namespace, but \(region.namespace) already exists")
     }
-    let warnings: [String?] = request.atMs == nil ? [choiceWarning, try await series.laterPacksWarning()] : []
-    var plan: RestorePlan
-    do {
-      plan = try await self.plan(series, at: request.atMs ?? region.unfinished?.atMs, in: region)
-    } catch {
-      guard request.atMs == nil, let deleted = error as? DeletedSubject, deleted.isEverything,
-        let timeMs = deleted.restoreAtMs
-      else { throw error }
-      plan = try await self.plan(series, at: timeMs, in: region)
+    var plan: RestorePlan = try await planBeforeDeletion(
+      series, at: request.atMs ?? region.unfinished?.atMs, in: region)
+    if request.atMs == nil, request.series == nil, region.unfinished == nil,
+      plan.atMs < series.coverage.windows.last?.throughMs ?? .min
+    {
+      // Another region may have been active before the deletion. If none was, the plan says what this series may lack.
+      var earlier: RestoreRequest = request
+      earlier.atMs = plan.atMs
+      if let active = try? await earlier.chooseSeries(in: bucket).series, active.store.id != series.store.id {
+        try region.residency(of: active.head).requireAllowed(
+          in: region.namespace, ignoresAllowedClusters: request.ignoresAllowedClusters)
+        (series, choiceWarning, plan) = (active, nil, try await planBeforeDeletion(active, at: nil, in: region))
+      }
     }
+    let warnings: [String?] = request.atMs == nil ? [choiceWarning, try await series.laterPacksWarning()] : []
     try await RestoreTarget(client, namespace: region.namespace).check(plan.order)
     plan.storeWarnings = warnings.compactMap { $0 }
     plan.inbound = try await InboundHistory.read(series, around: plan.atMs)
@@ -82,6 +87,18 @@ package struct RestoreOperation: MeshOperation {
     let isAlone: Bool = try await writer.open()
     return copied.values.reduce(into: RestoreResult(atMs: plan.atMs, topics: plan.topics.count, isAlone: isAlone)) {
       ($0.entries, $0.messages, $0.bytes) = ($0.entries + $1.entries, $0.messages + $1.messages, $0.bytes + $1.bytes)
+    }
+  }
+
+  /// Without a requested time, it goes back to when the topic or namespace last existed.
+  private func planBeforeDeletion(_ series: SeriesReader, at timeMs: Int64?, in region: RestoreRegion) async throws
+    -> RestorePlan
+  {
+    do { return try await plan(series, at: timeMs, in: region) } catch {
+      guard request.atMs == nil, let deleted = error as? DeletedSubject, deleted.isEverything,
+        let earlierMs = deleted.restoreAtMs, earlierMs < timeMs ?? .max
+      else { throw error }
+      return try await planBeforeDeletion(series, at: earlierMs, in: region)
     }
   }
 

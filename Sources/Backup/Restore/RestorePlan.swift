@@ -100,7 +100,8 @@ package struct RestorePlan: OperationPlan {
     if let timeMs = cut.survey.deletedAtMs, named.isEmpty || cut.logs.isEmpty && deleted.isEmpty {
       throw deletion(of: "namespace \(series.namespace)", atMs: timeMs, isEverything: true)
     }
-    if let name: TopicName = named.subtracting(saved.map(\.name)).min() {
+    let absent: Set<TopicName> = named.subtracting(saved.map(\.name))
+    if let name: TopicName = absent.min(by: { (deleted[$0] ?? .min, $0) < (deleted[$1] ?? .min, $1) }) {
       if let timeMs = deleted[name] {
         throw deletion(of: "topic \(name)", atMs: timeMs, isEverything: named.count == 1)
       }
@@ -114,6 +115,9 @@ package struct RestorePlan: OperationPlan {
       throw deletion(of: "the last topic, \(last.key),", atMs: last.value, isEverything: deleted.count == 1)
     }
     if let name: TopicName = unfinished.first, !request.isPartial {
+      if request.atMs == nil, named == [name.partitionedTopic], let timeMs = deleted[name.partitionedTopic] {
+        throw deletion(of: "topic \(name.partitionedTopic)", atMs: timeMs, isEverything: true)
+      }
       throw BackupError(
         .invalid,
         "topic \(name) was itself being restored at \(time): choose another time or other topics, or add --partial")

@@ -45,8 +45,8 @@ public final class SchemaAdmin: Sendable {
     try await schemaAdmission(of: name).register(schema, from: .upload)
   }
 
-  func schemaAdmission(of name: TopicName) async throws -> SchemaAdmission {
-    try context.policies.requireNoRestore(of: name)
+  func schemaAdmission(of name: TopicName, forReplication: Bool = false) async throws -> SchemaAdmission {
+    try context.policies.requireNoRestore(of: name, forReplication: forReplication)
     let policies = try await resolver.effectivePolicies(name, resolver.namespacePolicies(name.namespace))
     return SchemaAdmission(topic: name, schemas: context.schemas, policies: policies)
   }

@@ -87,7 +87,8 @@ package struct RestoreHost: Sendable {
       // Until now, any request could create a partition again.
       try await remove((0..<partitions).map(topic.partition))
       try await schemas.remove(topic)
-      try await store.deleteTopicPolicies(topic, keepingGlobal: true)
+      // Policy sync would remove the retention of a restore that another region has started again.
+      if order.importer == nil { try await store.deleteTopicPolicies(topic, keepingGlobal: true) }
     }
     return true
   }

@@ -198,7 +198,8 @@ extension ClientSession {
     let isClient: Bool = source == nil || source == .client
     run(needing: Permission(isClient ? .produce : .replicate, try TopicName(command.topic))) { () -> [UInt8]? in
       let topic: TopicName = try TopicName(command.topic)
-      let admission: SchemaAdmission = try await self.broker.schemas.schemaAdmission(of: topic)
+      let admission: SchemaAdmission = try await self.broker.schemas.schemaAdmission(
+        of: topic, forReplication: source == .region)
       return try await admission.version(of: SchemaDefinition(command.schema), from: source ?? .client)
     } then: { session, result in
       if let cluster, let topic = try? TopicName(command.topic) {
