@@ -83,7 +83,8 @@ struct TopicRoutes {
       guard try await services.policies.isProtected(request.namespace) else { return .noContent }
       return .noContent(
         warning: "The messages stay readable for the namespace's protection time, and are then deleted. To undo this, "
-          + "run `meridian topics reset-cursor` on any durable subscription of the topic; create one if it has none")
+          + "run `meridian topics reset-cursor` on any durable subscription of the topic; create one if it has none. "
+          + "The reset must reach this region, also after a failover")
     }
     registerPartitions(&routes, one)
     routes.warning(TopicWarnings(services: services, domain: domain).ofMissingTopic) { registerProperties(&$0, one) }
