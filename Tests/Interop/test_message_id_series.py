@@ -97,7 +97,9 @@ def test_every_report_says_whether_ids_are_kept(sites):
     assert cause in eventually(orders.renumberings)[0]["reason"]["text"]
     assert "MESSAGE IDS" in eventually(lambda: orders.cli("lag --namespace", code=1))
     assert cause in " ".join(sites.run("doctor", code=1).split())
-    assert [finding["severity"] for finding in orders.findings("--to us")] == ["warning"]
+    renumbering, last_ids = orders.findings("--to us")
+    assert renumbering["severity"] == last_ids["severity"] == "warning"
+    assert last_ids["items"] == ["persistent://acme/orders/t"]
     assert "Warning: message IDs have changed" in orders.run("--to us")
     assert orders.ids(us)[0] > shared[-1]
 

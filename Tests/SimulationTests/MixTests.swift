@@ -24,8 +24,8 @@ import Testing
   func anInvalidMixIsRefused(_ text: String) { #expect(throws: Violation.self) { try Mix(text) } }
 
   @Test func aKnownIssueDoesNotHideAnotherBreach() {
-    let known = Breach(kind: .subscription, text: "a", causes: [.operation(.restoreTopic)])
-    #expect("\(Breaches(all: [known]))" == "known issue hiddenRestore: subscription after restoreTopic: a")
+    let known = Breach(kind: .remedy, text: "has no lease", causes: [.operation(.restoreDisks)])
+    #expect("\(Breaches(all: [known]))" == "known issue restoredVote: remedy after restoreDisks: has no lease")
     #expect("\(Breaches(all: [known, Breach(kind: .subscription, text: "b", causes: [])]))" == "subscription: b")
   }
 }

@@ -254,7 +254,8 @@ import Testing
         #expect(try await browser.entry(at: hidden) == nil)
       }
       let digested = try await VerifiedTopic(topic).entries(after: .earliest, maxEntries: 5, maxBytes: .max)
-      #expect(digested.map { RecordingSink.text($0.payload) } == ["", "a", "b", ""])
+      // HistoryReaderTests checks which of them are hidden, with real transactions.
+      #expect(digested.map(\.position) == Array(at[..<4]))
       // The quota cannot be met, and eviction ends nevertheless.
       try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
       try await topic.backlog.evict(keeping: 1)
