@@ -99,6 +99,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var seriesMark: SeriesMark?
   /// What the region may lack; nil if nothing was ever in question.
   package var copy: CopyRecord?
+  /// True if a failover may have made transactions void that some region still shows.
+  package var mayHaveVoidOutput: Bool?
   /// The other voters whose release has no shared message IDs; nil if the region's own has none.
   package var votersWithoutSeries: [String]?
 

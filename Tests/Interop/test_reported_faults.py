@@ -6,7 +6,7 @@ import pytest
 import wire
 from auto_drills import TIMEOUT, AutoDrill, Voters
 from meridian import eventually
-from test_copy_audit import await_lag, publish, restore_snapshot, take_snapshot
+from test_copy_audit import assert_backlog, await_lag, publish, restore_snapshot, take_snapshot
 from test_stored_ids import down
 from transaction_frames import Client, checksummed, now_ms
 
@@ -106,3 +106,21 @@ def test_a_restored_winner_does_not_hide_acknowledged_messages(tmp_path):
         path = f"persistent/{drill.namespace}/t/stats"
         eventually(lambda: voters.eu.admin("GET", path)["subscriptions"]["work"]["msgBacklog"] == 6, 90)
         assert "withdrawing" not in (voters.us.directory / "log").read_text()
+
+
+def test_an_added_region_hears_of_restored_messages_and_void_output(tmp_path):
+    with Voters(tmp_path, ("us", "eu", "ap"), transactionCoordinatorEnabled=True) as voters:
+        voters.regions = ["us", "eu"]
+        with AutoDrill(voters, "added", options=None) as drill:
+            with down(voters.eu):
+                drill.cli("failover run", "--to=us --force --yes")
+            publish(drill, "t", range(5))
+            drill.await_ok()
+            replace = ("replication", "refill", f"{drill.namespace}/t", "--replace", "--yes")
+            voters.run(*replace, "--region=us")
+            assert "ap would show the transactions" in drill.cli("replication enable", "--regions=us,eu,ap")
+            await_lag(drill, "--region ap --replace")
+            voters.run(*replace, "--region=ap")
+            drill.await_ok()
+            drill.cli("failover run", "--to=ap --yes")
+            assert_backlog(drill, "ap", "t", range(5))

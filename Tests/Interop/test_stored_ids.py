@@ -168,3 +168,16 @@ def test_a_reader_continues_after_an_id_whose_ledger_never_arrived(voters, drill
         with connect(voters.eu) as client:
             reader = client.reader(f"persistent://{drill.namespace}/t", {9: dict(enumerate(lost, 1))})
             assert client.receive(reader).position == new
+
+
+def test_a_reader_that_returns_starts_at_its_id_and_not_at_an_earlier_seek(voters, drill):
+    share(drill)
+    ids, topic = publish(drill, "us", count=5), f"persistent://{drill.namespace}/t"
+    with connect(voters.us) as client:
+        reader = client.subscribe(topic, "r", options={8: 0})
+        assert client.ask(wire.frame(SEEK, {1: reader, 2: 99, 3: dict(enumerate(ids[4], 1))}))[0] == CLOSE_CONSUMER
+    for region in ("eu", "us"):
+        move(drill, region)
+    with connect(voters.us) as client:
+        reader = client.subscribe(topic, "r", options={8: 0, 9: dict(enumerate(ids[1], 1))})
+        assert client.receive(reader).position == ids[1]

@@ -409,6 +409,11 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     state.pending = pending
     state.epochsLeft = home.epochsLeft
     state.copy = broker.policies.cachedPolicies(for: namespace)?.copyRecord
+    if broker.configuration.transactionCoordinatorEnabled,
+      EpochTrail.lastUndrainedEpoch(of: state.home, broker.policies.cachedPolicies(for: namespace)?.epochTrail) > 0
+    {
+      state.mayHaveVoidOutput = true
+    }
     if home.series != nil { state.seriesMark = broker.policies.cachedPolicies(for: namespace)?.seriesMark(in: local) }
     state.votersWithoutSeries = (broker.context.votes.vote(of: namespace)?.mandate.policy.voters ?? []).filter {
       guard $0 != local, case .meridian(let capabilities)? = broker.replication.messenger?.peer($0) else {

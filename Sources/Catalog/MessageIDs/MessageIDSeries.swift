@@ -5,7 +5,7 @@ package struct MessageIDSeries: Codable, Hashable, Sendable {
 
   /// Stopping Spark is not enough, because its checkpoint has the old last ID.
   package static let checkpointRepair: String =
-    "To keep a Spark checkpoint, stop the query first. Afterwards, delete the uncommitted file in its offsets/ directory, "
+    "To keep a Spark checkpoint, stop the query first. Afterwards, delete the file in its offsets/ directory that commits/ lacks, "
     + "publish to each partition, and restart it."
 
   /// Tells attempts to start a series apart. Regions enrol under it before the first epoch is known.

@@ -64,11 +64,11 @@ struct RefillCheck {
         "failed to compare \(failure.topic?.description ?? "the topics") in \(failure.region ?? target): \(failure.reason)"
       )
     }
-    let policies: NamespacePolicies? = try await proposal.regions.first?.get(AdminPath.namespace(request.namespace))
+    let state: FailoverState? = try await proposal.regions.first?.get(AdminPath.failover(request.namespace))
     notes = report.notCompared.filter { $0.region == target }.prefix(Self.mostListed).map {
       "\($0.topic?.description ?? target) was not fully compared: \($0.reason)"
     }
-    let active: String? = policies?.home?.region.flatMap { sources.contains($0) ? $0 : nil }
+    let active: String? = state?.home.region.flatMap { sources.contains($0) ? $0 : nil }
     let ofActive: [TopicName: [VerifyReport.Difference]] = Dictionary(
       grouping: report.differences.filter { $0.region == active }, by: \.topic)
     return report.differences.filter { one in

@@ -1,6 +1,7 @@
 import AdminAPI
 import Bytes
 import Catalog
+import Failover
 import JSONCoding
 import MeshHealth
 
@@ -121,9 +122,21 @@ package struct EnableOperation: MeshOperation {
       changes += sharing.changes
       notes += sharing.notes
     }
+    notes += try await voidOutputNotes(known: reports.first?.region)
     return Plan(
       source: source, differences: comparison.differences, join: join, changes: changes, relay: relay,
       findings: notes.map { Finding(.operation, .notice, $0) })
+  }
+
+  /// Each origin sends a new region what it has committed itself. Only a refill asks for the active region's verdicts.
+  private func voidOutputNotes(known: String?) async throws -> [String] {
+    guard let member = regions.first(where: { $0.name == known }),
+      let state: FailoverState = try await member.find(AdminPath.failover(namespace)), state.mayHaveVoidOutput == true
+    else { return [] }
+    return regions.map(\.name).filter { $0 != member.name && !state.destinations.contains($0) }.map {
+      "\($0) would show the transactions that an earlier failover made void. If `meridian failover divergence \(namespace)` "
+        + "lists any, run `meridian replication refill TOPIC --region \($0) --replace` for each of their topics."
+    }
   }
 
   /// What the operator should read before the changes.

@@ -12,7 +12,7 @@ public enum ReplicatorStreamProperty {
   public static let onlyExisting = "meridian.only-existing"
   /// The topic is compacted in the sender's region. A copy that starts with this stream keeps its log for compaction too.
   package static let compacted: String = "meridian.compacted"
-  /// The sender's own entries of a compacted topic that a refill has returned, and that the stream will not carry.
+  /// The sender's own entries that a refill has returned, and that the stream will not carry.
   package static let restored: String = "meridian.restored"
   /// The sender's log holds its own earlier entries at new positions.
   package static let refilled: String = "meridian.refilled"

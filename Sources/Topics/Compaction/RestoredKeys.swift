@@ -5,8 +5,8 @@ import MetadataStore
 import Statistics
 import TopicLog
 
-/// The messages of a compacted topic that a refill has returned to their region. No replicator sends them, and their keys never
-/// expire, so a region that is added later records a gap until it is refilled. On the topic's loop.
+/// The messages and keys that a refill has returned to their region. No replicator sends them,
+/// so a region that is added later records a gap until it is refilled. On the topic's loop.
 package enum RestoredKeys {
   typealias End = (incarnation: UInt64, last: Position)
 
@@ -14,10 +14,13 @@ package enum RestoredKeys {
 
   /// The last such entry of each incarnation, as `incarnation:ledger:entry` with commas between them; nil if there is none.
   package static func announcement(of topic: Topic) -> String? {
-    guard topic.compactor.hasCursor, topic.refillOrder == nil, topic.policies.common.replicationStartPoint == .earliest
+    guard topic.compactor.hasCursor || topic.log.totalEntries > 0, topic.refillOrder == nil,
+      topic.policies.common.replicationStartPoint == .earliest
     else { return nil }
     let ends: [String] = topic.watermarks.filter {
+      // The report on a lost region covers the log of an earlier incarnation.
       $0.key.region == topic.localCluster && $0.value > OriginPosition.none
+        && (topic.compactor.hasCursor || $0.key.incarnation == topic.incarnation)
     }
     .map { "\($0.key.incarnation):\($0.value.ledgerID):\($0.value.entryID)" }
     return ends.isEmpty ? nil : ends.sorted().prefix(maximumEnds).joined(separator: ",")

@@ -2,6 +2,7 @@ import Access
 import Catalog
 import EventLoops
 import PulsarWire
+import Subscriptions
 import Telemetry
 import TopicLog
 
@@ -32,6 +33,13 @@ final class TopicFence: @unchecked Sendable {
       // No ledger of the active region then spans two epochs.
       if next.region == topic.localCluster { topic.log.endLedger() }
       NumberingKeeper.follow(next, in: topic)
+      // A reader that returns after a failback must start at the ID that it brings, not at its last seek here.
+      for left in Array(topic.subscriptions.values)
+      where !left.isDurable && left.consumers.isEmpty && next.region != home.region
+        && !home.isActive(topic.localCluster)
+      {
+        left.onLastConsumerLeft?(left)
+      }
       // Late messages that are still in the network would arrive before their origin can withdraw them.
       if let lost = next.previous, next.isLosslessElection(from: lost) { topic.inbound.closeStreams(from: lost) }
     }
