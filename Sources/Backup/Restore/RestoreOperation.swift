@@ -44,7 +44,8 @@ package struct RestoreOperation: MeshOperation {
       !order.id.hasPrefix(series.store.id)
     {
       // A failover has changed the default since the restore began.
-      (series, choiceWarning) = (try await SeriesReader(bucket.series(String(order.id.prefix { $0 != " " }))), nil)
+      series = try await SeriesReader(bucket.series(String(order.id.prefix { $0 != " " })))
+      choiceWarning = nil
     }
     try region.residency(of: series.head).requireAllowed(
       in: region.namespace, ignoresAllowedClusters: request.ignoresAllowedClusters)
@@ -62,7 +63,8 @@ package struct RestoreOperation: MeshOperation {
       if let active = try? await earlier.chooseSeries(in: bucket).series, active.store.id != series.store.id {
         try region.residency(of: active.head).requireAllowed(
           in: region.namespace, ignoresAllowedClusters: request.ignoresAllowedClusters)
-        (series, choiceWarning, plan) = (active, nil, try await planBeforeDeletion(active, at: nil, in: region))
+        plan = try await planBeforeDeletion(active, at: nil, in: region)
+        (series, choiceWarning) = (active, nil)
       }
     }
     let warnings: [String?] = request.atMs == nil ? [choiceWarning, try await series.laterPacksWarning()] : []

@@ -66,7 +66,8 @@ struct ReadinessResponder: Sendable {
       let doorkeeper: Doorkeeper = broker.configuration.doorkeeper
       var offer: CredentialOffer = doorkeeper.offer(incarnation: broker.configuration.incarnation)
       if let theirs = question.authorities {
-        (source.authorities, offer.credentials.authorities) = (theirs, try await broker.clientAuthorities())
+        source.authorities = theirs
+        offer.credentials.authorities = try await broker.clientAuthorities()
       }
       let forecast: CredentialForecast = CredentialForecast(
         from: source.withinLimits(), to: own.region, offer,
