@@ -77,9 +77,20 @@ extension ClientSession {
           topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions], mayCreate: mayCreate)
       }
       // A stream shares a loop with its topic, as it does in its origin. That saves each entry a change of threads.
-      let topic = try await self.broker.topics.sessionTopic(
-        topicName, createIfMissing: isNeeded && mayCreate, isReplicator: true,
-        near: spec.stream == nil ? nil : self.eventLoop)
+      let topic: LoadedTopic
+      do {
+        topic = try await self.broker.topics.sessionTopic(
+          topicName, createIfMissing: isNeeded && mayCreate, isReplicator: true,
+          near: spec.stream == nil ? nil : self.eventLoop)
+      } catch let error as BrokerError where error.serverError == .topicNotFound {
+        // An origin that has not yet heard of the refill would record the deletion as a gap.
+        let region: String = self.broker.policies.localCluster
+        let policies: NamespacePolicies? = self.broker.policies.cachedPolicies(for: topicName.namespace)
+        guard let order = policies?[PolicyTable.shared.refill, in: region], order.purpose == .refill,
+          order.region == region, order.topic != nil, order.covers(topicName)
+        else { throw error }
+        throw BrokerError.notReady("Topic \(topicName) is being replaced by a refill")
+      }
       if let cluster = spec.pulsarCluster {
         self.broker.replicatorRefusals.note(.creation, of: topicName, by: cluster, reason: nil)
       }
