@@ -308,8 +308,8 @@ let targets: [Target] = [
   tests(
     "Broker",
     [
-      "Access", "Bookie", "Catalog", "Checksums", "Compaction", "Compression", "Election", "Ledgers",
-      "LinkWire", "MetadataStore", "Ownership", "PulsarWire", "Schemas", "Statistics",
+      "Access", "Backup", "Bookie", "Catalog", "Checksums", "Compaction", "Compression", "Election", "Failover",
+      "Ledgers", "LinkWire", "MetadataStore", "Ownership", "PulsarWire", "Schemas", "Statistics",
       "Subscriptions", "TopicLog", "Topics", "Transactions", "Transport",
     ] + ground),
   tests(
