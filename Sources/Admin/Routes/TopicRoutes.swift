@@ -84,7 +84,7 @@ struct TopicRoutes {
       return .noContent(
         warning: "The messages stay readable for the namespace's protection time, and are then deleted. To undo this, "
           + "run `meridian topics reset-cursor` on any durable subscription of the topic; create one if it has none. "
-          + "The reset must reach this region, also after a failover")
+          + "A failover also cancels the deletion")
     }
     registerPartitions(&routes, one)
     routes.warning(TopicWarnings(services: services, domain: domain).ofMissingTopic) { registerProperties(&$0, one) }

@@ -127,6 +127,7 @@ final class HomeExchange: Sendable {
       let seen: Int = questions.count
       let unasked: Set<NamespaceName> = state.withLockedValue { $0.firstContact.unasked(of: region) }
       func settle(hasAnswered: Bool) {
+        if hasAnswered { broker.context.loader.peerContacts.heard(region) }
         state.withLockedValue { $0.firstContact.asked(region, about: unasked, hasAnswered: hasAnswered) }
         note { (hasAnswered ? $0.heard(region) : $0.failed(region)) || !unasked.isEmpty }
       }

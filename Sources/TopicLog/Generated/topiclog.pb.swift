@@ -70,6 +70,9 @@ struct TopicRecord: Message {
   var truncatedLedger: Int64 { get { fields.value._truncatedLedger ?? 0 } set { fields.value._truncatedLedger = newValue } }
   var hasTruncatedLedger: Bool { fields.value._truncatedLedger != nil }
   mutating func clearTruncatedLedger() { fields.value._truncatedLedger = nil }
+  var truncationEpoch: Int64 { get { fields.value._truncationEpoch ?? 0 } set { fields.value._truncationEpoch = newValue } }
+  var hasTruncationEpoch: Bool { fields.value._truncationEpoch != nil }
+  mutating func clearTruncationEpoch() { fields.value._truncationEpoch = nil }
   var unknownFields: UnknownFields { get { fields.value.unknownFields } set { fields.value.unknownFields = newValue } }
   init() {}
   private var fields = Boxed(Fields())
@@ -95,6 +98,7 @@ struct TopicRecord: Message {
     var _sendsView: Bool = false
     var _trimMarks: [TopicRecord.TrimMark] = []
     var _truncatedLedger: Int64?
+    var _truncationEpoch: Int64?
 
     mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
       while let tag = try reader.tag() {
@@ -133,6 +137,7 @@ struct TopicRecord: Message {
         case 120: _sendsView = try reader.bool()
         case 162: try reader.message(&_trimMarks)
         case 168: _truncatedLedger = try reader.int64()
+        case 176: _truncationEpoch = try reader.int64()
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -141,6 +146,7 @@ struct TopicRecord: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      writer.int64(176, _truncationEpoch)
       writer.int64(168, _truncatedLedger)
       for value in _trimMarks.reversed() { writer.message(162, value) }
       if _sendsView { writer.bool(120, _sendsView) }

@@ -24,7 +24,10 @@ final class LogTrimmer: @unchecked Sendable {
   func truncate() {
     let passed: [Int64] = log.chain.trimmable(
       acknowledged: acknowledged(ignoring: nil), floor: nil, retention: .nothing, nowMs: WallClock.nowMs())
-    if let last: Int64 = passed.last { log.record.trimDelay.truncate(through: last) }
+    guard let last: Int64 = passed.last else { return }
+    let isProtected: Bool = log.configuration.protectionMs != nil
+    log.record.trimDelay.truncate(through: last, inEpoch: isProtected ? log.failoverEpoch?().number : nil)
+    if isProtected { isDelayUnsaved = true }
   }
 
   /// Cancels a truncation that protection has delayed.
@@ -74,14 +77,18 @@ final class LogTrimmer: @unchecked Sendable {
   private func trimmable() -> [Int64] {
     guard trimHolds == 0 else { return [] }
     let floor: Position = min(log.trimFloor ?? .latest, log.visibility?.firstUndecided ?? .latest)
-    let ids: [Int64] = released(floor: floor)
-    guard let keepMs: Int64 = log.configuration.protectionMs else { return ids }
-    let last: Int64 = log.record.trimDelay.lastExpired(keepMs: keepMs, nowMs: WallClock.nowMs())
-    return ids.filter { $0 <= last }
+    var delay: TrimDelay = log.record.trimDelay
+    guard let keepMs: Int64 = log.configuration.protectionMs else { return released(by: delay, floor: floor) }
+    // A region that was down or cut off may not know yet of a failover that cancels the truncation.
+    if let epoch: Int64 = delay.truncationEpoch, log.failoverEpoch?() != FailoverEpoch(number: epoch, isCurrent: true) {
+      delay.cancelTruncation()
+    }
+    let last: Int64 = delay.lastExpired(keepMs: keepMs, nowMs: WallClock.nowMs())
+    return released(by: delay, floor: floor).filter { $0 <= last }
   }
 
-  private func released(floor: Position?, ignoring ignored: String? = nil) -> [Int64] {
-    log.record.trimDelay.released(
+  private func released(by delay: TrimDelay, floor: Position?, ignoring ignored: String? = nil) -> [Int64] {
+    delay.released(
       in: log.chain, acknowledged: acknowledged(ignoring: ignored), floor: floor,
       retention: log.configuration.retention,
       nowMs: WallClock.nowMs())
@@ -98,9 +105,15 @@ final class LogTrimmer: @unchecked Sendable {
   /// Holds, floors and the bases of a backup do not restart a delay: they recur, so it might never end.
   private func updateDelay() {
     if log.configuration.protectionMs != nil {
+      // After a failover, the operator undoes a truncation in another region, and nothing carries that here.
+      if let epoch: Int64 = log.record.trimDelay.truncationEpoch, let now = log.failoverEpoch?(), now.number != epoch {
+        log.logger.warning("cancelled a waiting truncation after a failover", metadata: ["topic": "\(log.name)"])
+        log.record.trimDelay.cancelTruncation()
+        isDelayUnsaved = true
+      }
       // A cancelled truncation changes which ledgers are released.
       while true {
-        let ids: [Int64] = released(floor: nil, ignoring: TopicLog.backupCursorName)
+        let ids: [Int64] = released(by: log.record.trimDelay, floor: nil, ignoring: TopicLog.backupCursorName)
         guard log.record.trimDelay.observe(released: ids, nowMs: WallClock.nowMs()) else { return }
         isDelayUnsaved = true
       }

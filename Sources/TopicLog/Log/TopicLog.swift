@@ -27,6 +27,8 @@ public final class TopicLog: @unchecked Sendable {
   private static let configurations = LastBox<TopicLogConfiguration>()
   /// Nothing at or behind this position is trimmed, whatever the cursors say; nil: no such limit.
   @Rare public var trimFloor: Position?
+  /// Set in a protected namespace, where a failover cancels a truncation that still waits.
+  @Rare package var failoverEpoch: (@Sendable () -> FailoverEpoch)?
   /// Nil unless the log has had transactions. Set it before the first entry of one is appended.
   package var visibility: (any EntryVisibility)? {
     didSet { if oldValue == nil, visibility != nil { visibilityChanged() } }

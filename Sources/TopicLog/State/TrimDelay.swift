@@ -11,12 +11,15 @@ struct TrimDelay: Equatable, Sendable {
   private var marks: [Mark] = []
   /// Retention does not keep the ledgers up to this one.
   private(set) var truncatedLedger: Int64 = -1
+  /// The failover epoch in which the truncation was requested. Earlier releases did not store it.
+  private(set) var truncationEpoch: Int64?
 
   init() {}
 
   init(_ record: TopicRecord) {
     marks = record.trimMarks.map { Mark(lastLedger: $0.lastLedger, sinceMs: $0.sinceMs) }
     if record.hasTruncatedLedger { truncatedLedger = record.truncatedLedger }
+    if record.hasTruncationEpoch { truncationEpoch = record.truncationEpoch }
   }
 
   var hasMarks: Bool { !marks.isEmpty }
@@ -26,10 +29,14 @@ struct TrimDelay: Equatable, Sendable {
     guard hasMarks else { return }
     record.trimMarks = marks.map { mark in .with { ($0.lastLedger, $0.sinceMs) = (mark.lastLedger, mark.sinceMs) } }
     if truncatedLedger >= 0 { record.truncatedLedger = truncatedLedger }
+    if let truncationEpoch { record.truncationEpoch = truncationEpoch }
   }
 
-  mutating func truncate(through ledger: Int64) { truncatedLedger = max(truncatedLedger, ledger) }
-  mutating func cancelTruncation() { truncatedLedger = -1 }
+  mutating func truncate(through ledger: Int64, inEpoch epoch: Int64? = nil) {
+    (truncatedLedger, truncationEpoch) = (max(truncatedLedger, ledger), epoch)
+  }
+
+  mutating func cancelTruncation() { (truncatedLedger, truncationEpoch) = (-1, nil) }
 
   /// The ledgers that retention or a truncation gives up, whether or not they are protected.
   func released(

@@ -233,6 +233,11 @@ public final class Topic: @unchecked Sendable {
 
   private func enforcePolicies() {
     marks.policiesApplied()
+    if policies.protectionMs != nil, log.failoverEpoch == nil {
+      log.failoverEpoch = { [contacts = services.peerContacts, store = services.policies, namespace = name.namespace] in
+        contacts.epoch(of: namespace, in: store)
+      }
+    }
     producers.apply(policies.common.publishRate, LagPacing.Objective.all(in: policies))
     subscriptions.applyLimits()
     if let home = sharedPolicies.value.common.home {

@@ -31,6 +31,7 @@ package struct TopicLoader: Sendable {
   /// The deletions of topics in all regions.
   package var deletions: GlobalDeletionStore { services.deletions }
   package var leases: NamespaceLeases { services.leases }
+  package var peerContacts: PeerContacts { services.peerContacts }
   /// Takes the topics' reports of undecided transactions. Nil if the broker runs no coordinators.
   package var transactionReporter: (any TransactionReporter)? {
     get { services.transactionReporter.withLockedValue { $0 } }

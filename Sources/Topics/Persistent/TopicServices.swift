@@ -15,6 +15,7 @@ final class TopicServices: Sendable {
   let compactionSlots: FairLimit
   let deletions: GlobalDeletionStore
   let leases: NamespaceLeases = NamespaceLeases()
+  let peerContacts: PeerContacts = PeerContacts()
   let publishTimes: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
   let restoreInquiry: NIOLockedValueBox<(any RestoreInquiry)?> = NIOLockedValueBox(nil)
   let transactionReporter: NIOLockedValueBox<(any TransactionReporter)?> = NIOLockedValueBox(nil)

@@ -103,6 +103,26 @@ import TopicLog
     }
   }
 
+  /// The operator undoes the truncation in the new active region, while the region that truncated is down.
+  @Test(arguments: [false, true], [false, true])
+  func aFailoverCancelsATruncationEvenIfItsRegionLearnsOfItLate(failsOver: Bool, unloads: Bool) async throws {
+    try await withPair(unloads: unloads) { pair in
+      try await pair.eu.broker.operations.truncateTopic(topic)
+      try await pair.eu.stop()
+      if failsOver {
+        var home = NamespaceHome()
+        (home.epoch, home.region, home.address, home.sinceMs) = (1, "us", pair.us.broker.ports.address, WallClock.nowMs())
+        try await pair.us.broker.failover.store(home, of: topic.namespace)
+      }
+      try await pair.us.stop()
+      try await pause(for: TimeAmount.seconds(60))
+      try await pair.eu.start()
+      #expect(try await hasMessages(in: pair.eu, after: 60))
+      try await pair.us.start()
+      #expect(try await hasMessages(in: pair.eu, after: 90) == failsOver)
+    }
+  }
+
   @Test func anInactiveTopicGoesOnlyAfterUnprotect() async throws {
     try await withPair(unloads: true) { pair in
       for region in [pair.us, pair.eu] {
