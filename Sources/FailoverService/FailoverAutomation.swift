@@ -44,6 +44,7 @@ package final class FailoverAutomation: Sendable {
           var watch: AddressWatch = AddressWatch(broker, reports, on: loop)
           await whileVoting(every: .seconds(2)) { await watch.tick() }
         }
+        group.addTask { [self] in await HostWatch(broker, on: loop).run() }
         group.addTask { [self] in await whileVoting(every: .seconds(1)) { await cancelAbandonedMoves() } }
         // The elector orders at most one for a namespace in ten minutes.
         for await standby in failbacks { group.addTask { await self.failBack(standby.namespace, to: standby.region) } }

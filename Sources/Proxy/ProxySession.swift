@@ -1,6 +1,7 @@
 import Bytes
 import EventLoops
 import HTTP
+import Inputs
 import PulsarWire
 import Transport
 
@@ -101,6 +102,7 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
       let wanted = command.connect.hasProxyToBrokerURL ? command.connect.proxyToBrokerURL : nil
       command.connect.passThroughProxy(for: client.peer?.commonName, at: address?.ipAddress)
       command.connect.offerRouting(isTLS: isTLS)
+      command.connect.noteArrival(serverName: client.peer?.serverName, at: client.localAddress)
       if let chain = client.peer?.guestChain {
         (command.connect.originalAuthMethod, command.connect.originalAuthData) = (TLSPeer.guestChainLabel, chain)
       }
@@ -179,6 +181,13 @@ extension ProtoCommandConnect {
     if ClientLibrary(version: clientVersion).needsRoutingProxy {
       meridianRoutingScheme = isTLS ? "pulsar+ssl" : "pulsar"
     }
+  }
+
+  mutating func noteArrival(serverName: String?, at local: SocketAddress?) {
+    clearMeridianServerName()
+    clearMeridianProxyAddress()
+    if let serverName { meridianServerName = serverName }
+    if let host = local?.ipAddress { meridianProxyAddress = HostText(host: host, port: local?.port).description }
   }
 
   /// Keeps a new token for the brokers that are connected to later. The way in which the client authenticates cannot change.

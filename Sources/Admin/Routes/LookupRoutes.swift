@@ -2,6 +2,7 @@ import Ownership
 import Broker
 import Catalog
 import HTTP
+import Inputs
 
 /// `/lookup/v2/topic/{domain}/{tenant}/{namespace}/{topic}`: where clients with an HTTP service URL find a topic's broker.
 struct LookupRoutes {
@@ -23,6 +24,9 @@ struct LookupRoutes {
     let one = "/lookup/v2/topic/\(domain.rawValue)/:tenant/:namespace/:topic"
     routes.get(one, needs: .lookUp) { request in
       let (topic, listener) = (try request.topic(domain), services.listener(of: request))
+      if listener == nil, let shared = try await Self.sharedAddress(for: topic, request, services) {
+        return try Self.answer(shared)
+      }
       if let coordinator = try services.coordinatorLookup(of: topic, for: request) {
         let isOutside: Bool = services.usedPublicAddress(of: request) != nil
         return try Self.answer(
@@ -53,6 +57,25 @@ struct LookupRoutes {
       let policies = try await services.policies.policies(for: try request.namespace)
       return .text(BundleMap(policies.bundles).range(of: try request.topic(domain).bundleHash).description)
     }
+  }
+
+  /// Nil unless the caller has come through the shared address of the topic's namespace.
+  private static func sharedAddress(for topic: TopicName, _ request: AdminRequest, _ services: AdminServices)
+    async throws -> BrokerAddress?
+  {
+    guard let member = services.sources.member, let header = request.headers["Host"] else { return nil }
+    let clients: SharedAddressClients = SharedAddressClients(of: member)
+    guard let shared = clients.address(for: topic, usedAs: HostPort(header, defaultPort: 443)?.host) else { return nil }
+    guard clients.hasOneBroker else {
+      throw BrokerError(
+        .preconditionFailed, "An HTTP lookup cannot lead through the shared address: connect to \(shared.serviceURL)")
+    }
+    if !topic.isCoordinatorAssignment, await !clients.awaitService(of: topic.namespace) {
+      throw clients.refusal(in: topic.namespace)
+    }
+    var address: BrokerAddress = BrokerAddress(shared)
+    address.webServiceURLTLS = "https://\(HostPort(header, defaultPort: 443)?.description ?? shared.host)"
+    return address
   }
 
   private static func answer(_ address: BrokerAddress) throws -> AdminResponse {

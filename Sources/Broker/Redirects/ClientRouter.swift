@@ -57,7 +57,9 @@ public final class ClientRouter: Sendable {
   }
 
   func outsideAddress(of owner: BrokerListeners) -> BrokerAddress {
-    guard let outside = PublicAddress(context.configuration.publicAddress) else { return owner.standard }
+    guard let outside = PublicAddress(context.configuration.publicAddress, live: context.liveHosts) else {
+      return owner.standard
+    }
     guard let ownership = context.ownership else { return outside.oneHost }
     return outside.route(to: owner, isOnlyBroker: ownership.others.isEmpty)
   }
@@ -204,11 +206,9 @@ public final class ClientRouter: Sendable {
     guard case .redirect(let region, let address) = clientAccess(to: topic.namespace, for: .consumer) else {
       return nil
     }
-    let url = isTLS ? address.webServiceURLTLS : address.webServiceURL
-    if !hasAuthorization, !url.isEmpty {
-      var chance = Chance()
-      return .redirect(region: region, adminURL: RedirectURL.oneHost(of: url, choice: chance.next()))
-    }
+    let host: BrokerAddress = PublicAddress(address, live: context.liveHosts)?.oneHost ?? address
+    let url = isTLS ? host.webServiceURLTLS : host.webServiceURL
+    if !hasAuthorization, !url.isEmpty { return .redirect(region: region, adminURL: url) }
     var message = LinkTopicOwner()
     message.topic = topic.description
     if let listener { message.listener = listener }

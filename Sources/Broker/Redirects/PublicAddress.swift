@@ -6,22 +6,35 @@ import Inputs
 package struct PublicAddress: Sendable {
   private let address: BrokerAddress
   private let hosts: Set<String>
+  private let answers: [HostPort: Bool]
 
-  package init?(_ address: BrokerAddress?) {
+  package init?(_ address: BrokerAddress?, live: LiveHosts? = nil) {
     guard let address else { return nil }
-    self.address = address
+    (self.address, answers) = (address, live?.answers ?? [:])
     self.hosts = Set(Self.endpoints(in: address.urls).map { $0.host })
   }
 
   /// The address with one host in each URL, because a lookup response cannot list several.
-  var oneHost: BrokerAddress {
+  var oneHost: BrokerAddress { oneHost(for: UsedAddress()) }
+
+  func oneHost(for used: UsedAddress) -> BrokerAddress {
     var chance: Chance = Chance()
-    let choice: UInt64 = chance.next()
+    let number: UInt64 = chance.next()
+    func choice(in url: String) -> UInt64 {
+      UInt64(used.choose(among: Self.endpoints(in: [url]), answers: answers, chance: number))
+    }
+    let plain: UInt64 = choice(in: address.serviceURL.isEmpty ? address.serviceURLTLS : address.serviceURL)
+    let secure: UInt64 = address.serviceURLTLS.isEmpty ? plain : choice(in: address.serviceURLTLS)
     return BrokerAddress(
-      serviceURL: RedirectURL.oneHost(of: address.serviceURL, choice: choice),
-      serviceURLTLS: RedirectURL.oneHost(of: address.serviceURLTLS, choice: choice),
-      webServiceURL: RedirectURL.oneHost(of: address.webServiceURL, choice: choice),
-      webServiceURLTLS: RedirectURL.oneHost(of: address.webServiceURLTLS, choice: choice))
+      serviceURL: RedirectURL.oneHost(of: address.serviceURL, choice: plain),
+      serviceURLTLS: RedirectURL.oneHost(of: address.serviceURLTLS, choice: secure),
+      webServiceURL: RedirectURL.oneHost(of: address.webServiceURL, choice: plain),
+      webServiceURLTLS: RedirectURL.oneHost(of: address.webServiceURLTLS, choice: secure))
+  }
+
+  func isBypassed(by used: UsedAddress, scheme: String) -> Bool {
+    used.bypasses(
+      Self.endpoints(in: [scheme == "pulsar+ssl" ? address.serviceURLTLS : address.serviceURL]), answers: answers)
   }
 
   /// Whether an HTTP client has connected to this address. Clients inside the region know the proxy by another name.
@@ -59,7 +72,7 @@ package struct PublicAddress: Sendable {
   }
 
   /// Whether it has a URL of this scheme that lists none of the brokers themselves.
-  func isOfProxies(scheme: String, before brokers: [BrokerListeners]) -> Bool {
+  package func isOfProxies(scheme: String, before brokers: [BrokerListeners]) -> Bool {
     let own: [HostPort] = Self.endpoints(in: [scheme == "pulsar+ssl" ? address.serviceURLTLS : address.serviceURL])
     let direct: [BrokerAddress] = brokers.flatMap { [$0.standard] + $0.named.values }
     return !own.isEmpty && !Self.endpoints(in: direct.flatMap(\.urls)).contains(where: own.contains)

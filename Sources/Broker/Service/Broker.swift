@@ -136,6 +136,7 @@ public final class Broker: Sendable {
   package var ownership: BundleOwnership? { context.ownership }
   package var clientGate: ClientGate { context.clientGate }
   package var votes: StoredVotes { context.votes }
+  package var liveHosts: LiveHosts { context.liveHosts }
 
   package var logger: Logger { context.logger }
   package var bookies: [BookieInfo] { context.loader.ledgers.registeredBookies }

@@ -24,6 +24,7 @@ final class BrokerContext: Sendable {
   /// By destination.
   let authorityReader: NIOLockedValueBox<(@Sendable () async throws -> [String])?> = NIOLockedValueBox(nil)
   let copyChecks: NIOLockedValueBox<[String: CopyCheck]> = NIOLockedValueBox([:])
+  let liveHosts: LiveHosts = LiveHosts()
   let logger: Logger
 
   init(

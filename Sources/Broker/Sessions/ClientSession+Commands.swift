@@ -175,6 +175,8 @@ extension ClientSession {
       version: version, protocolVersion: command.protocolVersion, features: command.featureFlags,
       isProxied: command.hasProxyVersion)
     if command.hasMeridianRoutingScheme { client?.routingScheme = command.meridianRoutingScheme }
+    client?.used =
+      command.hasProxyVersion ? UsedAddress(proxied: command) : UsedAddress(serverName: connection.peer?.serverName)
     if command.hasProxyVersion { broker.sessions.hasSeenProxy.store(true, ordering: .relaxed) }
     // Some clients of earlier protocol versions set the flag but cannot parse the metadata.
     client?.getsBrokerEntryMetadata =

@@ -41,6 +41,9 @@ extension ClientSession {
   func handle(_ command: ProtoCommandLookupTopic) {
     if let response = checkAccess(command) { return send(ProtoBaseCommand(response)) }
     if let coordinator = CoordinatorLookup(command.topic, at: broker) { return answer(command, by: coordinator) }
+    if let topic = try? TopicName(command.topic), usesSharedAddress(of: topic.namespace) {
+      return answerWhenActive(command, about: topic)
+    }
     guard broker.leases.isInUse, let topic = try? TopicName(command.topic),
       broker.router.awaitsElection(in: topic.namespace), !mayBeReplicator
     else { return answer(command) }
@@ -49,6 +52,23 @@ extension ClientSession {
     } then: { session, result in
       guard case .failure(let error) = result else { return session.answer(command) }
       session.fail(command, with: error)
+    }
+  }
+
+  private func answerWhenActive(_ command: ProtoCommandLookupTopic, about topic: TopicName) {
+    guard broker.router.clientAccess(to: topic.namespace, for: .consumer) != .serve else { return answer(command) }
+    let shared: SharedAddressClients = SharedAddressClients(of: broker)
+    runLookup(needing: permission(toLookUp: topic)) {
+      await shared.awaitService(of: topic.namespace)
+    } then: { session, result in
+      switch result {
+      case .success(true): session.answer(command)
+      // Every library repeats the lookup on a new connection, which passes through the load balancer again.
+      case .success(false) where session.producers.isEmpty && session.consumers.isEmpty:
+        session.abort("namespace \(topic.namespace) is not active in this region", level: .debug)
+      case .success(false): session.fail(command, with: shared.refusal(in: topic.namespace))
+      case .failure(let error): session.fail(command, with: error)
+      }
     }
   }
 
@@ -92,6 +112,14 @@ extension ClientSession {
     response.requestID = command.requestID
     switch result {
     case .success(let (owner, isNewElsewhere)):
+      if let shared = sharedAddress(for: command.topic) {
+        (response.response, response.authoritative, response.proxyThroughServiceURL) = (.connect, true, true)
+        // The client names this URL to the proxy, and does not connect to it.
+        let name: BrokerAddress = client?.isProxied == true ? owner : BrokerAddress(shared)
+        response.brokerServiceURL = name.serviceURL.isEmpty ? name.serviceURLTLS : name.serviceURL
+        response.brokerServiceURLTls = name.serviceURLTLS.isEmpty ? name.serviceURL : name.serviceURLTLS
+        break
+      }
       let routed: BrokerAddress? = routedAddress(for: command.topic)
       let address: BrokerAddress = routed ?? publicAddress(for: command.topic) ?? owner
       // As in Pulsar, a broker that has just been chosen confirms it itself.
@@ -109,13 +137,28 @@ extension ClientSession {
     send(ProtoBaseCommand(response))
   }
 
+  /// Nil also if no proxy would take the client to the topic's owner.
+  private func sharedAddress(for topic: String) -> SharedAddress? {
+    let shared: SharedAddressClients = SharedAddressClients(of: broker)
+    guard let name = client?.used.serverName, client?.isProxied == true || shared.hasOneBroker else { return nil }
+    return (try? TopicName(topic)).flatMap { shared.address(for: $0, usedAs: name) }
+  }
+
   /// Coordinators belong to no namespace, so they count as failing over if any namespace does.
   private func routedAddress(for topic: String) -> BrokerAddress? {
-    guard client?.routingScheme != nil, let topic = try? TopicName(topic) else { return nil }
+    guard let used = client?.used, let scheme = client?.routingScheme, let topic = try? TopicName(topic) else {
+      return nil
+    }
     let namespaces: [NamespaceName] =
       topic.isCoordinatorAssignment ? broker.policies.replicatedNamespaces() : [topic.namespace]
     let moving: [NamespaceName] = namespaces.filter { broker.resolver.home(of: $0).region != nil }
-    return PublicAddress(moving.lazy.compactMap(routedAddress(in:)).first)?.oneHost
+    guard let namespace = moving.first(where: { routedAddress(in: $0) != nil }),
+      let outside = PublicAddress(routedAddress(in: namespace), live: broker.liveHosts)
+    else { return nil }
+    // Redirects name the address in the failover record, which can differ from the public one.
+    let recorded = PublicAddress(broker.resolver.home(of: namespace).address, live: broker.liveHosts)
+    let hasOwnAddress: Bool = [outside, recorded].allSatisfy { $0?.isBypassed(by: used, scheme: scheme) != false }
+    return hasOwnAddress ? nil : outside.oneHost(for: used)
   }
 
   /// Whether the client should keep using the address that it connected to, which may be a mapped port of a standalone broker.
@@ -221,7 +264,9 @@ extension ClientSession {
   /// Where a client that is sent away finds its topic without a lookup (PIP-307). Nil unless it is certain that the client can reach
   /// that address: which listener it named at another broker is not known here.
   func nextAddress(of topic: TopicName) -> BrokerAddress? {
-    guard client?.isProxied == false, let next = broker.ownership?.successor(of: topic)?.listeners else { return nil }
+    guard client?.isProxied == false, !usesSharedAddress(of: topic.namespace),
+      let next = broker.ownership?.successor(of: topic)?.listeners
+    else { return nil }
     return next.named.isEmpty ? next.standard : listener.flatMap { next.named[$0] }
   }
 }

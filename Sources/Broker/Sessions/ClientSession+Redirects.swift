@@ -39,6 +39,10 @@ extension ClientSession {
     return broker.policies.clusters().contains { admission.refusal(of: nil, pulsarCluster: $0) == nil }
   }
 
+  func usesSharedAddress(of namespace: NamespaceName) -> Bool {
+    SharedAddressClients(of: broker).address(of: namespace, usedAs: client?.used.serverName) != nil
+  }
+
   /// The public address, or else that in the cluster record, unless that is a broker's that the client cannot reach.
   private var regionAddress: BrokerAddress? {
     if let address = broker.initialConfiguration.publicAddress { return address }
@@ -70,14 +74,14 @@ extension ClientSession {
   func redirect(_ command: ProtoCommandLookupTopic) -> ProtoCommandLookupTopicResponse? {
     guard let topic = try? TopicName(command.topic),
       case .redirect(_, let address) = broker.router.clientAccess(to: topic.namespace, for: .consumer), canUse(address),
-      !mayBeReplicator
+      !mayBeReplicator, !usesSharedAddress(of: topic.namespace)
     else { return nil }
     var response = ProtoCommandLookupTopicResponse()
     response.requestID = command.requestID
     do {
       try require(Permission(.lookUp, topic))
       (response.response, response.authoritative) = (.redirect, false)
-      response.setURLs(PublicAddress(address)?.oneHost ?? address)
+      response.setURLs(PublicAddress(address, live: broker.liveHosts)?.oneHost ?? address)
     } catch {
       let error = BrokerError.wrap(error)
       (response.response, response.error, response.message) = (.failed, error.serverError, error.message)
@@ -87,7 +91,9 @@ extension ClientSession {
 
   /// Sends TOPIC_MIGRATED if the namespace is active in another region. A close or an error must follow.
   func announceMigration(of kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName) {
-    guard case .redirect(let region, let address) = broker.router.clientAccess(to: namespace, for: kind) else { return }
+    guard case .redirect(let region, let address) = broker.router.clientAccess(to: namespace, for: kind),
+      !usesSharedAddress(of: namespace)
+    else { return }
     if library.needsRoutingProxy {
       // With several hosts in its URL, it would ask a proxy that does not route for another region's broker.
       guard client?.isProxied == false || client?.routingScheme != nil,
@@ -150,7 +156,7 @@ extension ClientSession {
         failoverViews[namespace]?.activeAddress = home.address
         failoverViews[namespace]?.standbys = broker.resolver.destinations(of: namespace)
       } else if home.region == nil, WallClock.nowMs() - home.sinceMs < Self.releaseGraceMs {
-        keepHere(kind, id, at: regionAddress)
+        keepHere(kind, id, in: namespace, at: regionAddress)
       }
     } else {
       failoverViews[namespace] = nil
@@ -161,8 +167,11 @@ extension ClientSession {
   }
 
   /// After a release no region redirects, so a client with both regions in its URL would alternate between them.
-  private func keepHere(_ kind: ClientAccess.Client, _ id: UInt64, at address: BrokerAddress?) {
-    if let address, library.keepsMigrationURL { sendMigration(of: kind, id, to: address) }
+  private func keepHere(
+    _ kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName, at address: BrokerAddress?
+  ) {
+    guard let address, library.keepsMigrationURL, !usesSharedAddress(of: namespace) else { return }
+    sendMigration(of: kind, id, to: address)
   }
 
   /// A consumer that changed to this region by itself before the failover may be discarding every message. It gets them again,
@@ -187,7 +196,7 @@ extension ClientSession {
     func mustLeave(_ kind: ClientAccess.Client, _ id: UInt64, _ topic: LoadedTopic) -> Bool {
       guard changed == topic.name.namespace else { return false }
       if case .redirect = broker.router.clientAccess(to: topic.name.namespace, for: kind) { return true }
-      keepHere(kind, id, at: released)
+      keepHere(kind, id, in: changed, at: released)
       return false
     }
     for case (let id, .open(_, let topic, let producer, let outbox)) in producers where !producer.spec.isFromReplicator

@@ -123,6 +123,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     var isProxied = false
     /// The scheme of its URL, if its proxy can route its commands to the topics' owners.
     var routingScheme: String?
+    var used: UsedAddress = UsedAddress()
     var getsBrokerEntryMetadata: Bool = false
 
     /// The C++ client, and those built on it, drop the connection at a command they do not know.

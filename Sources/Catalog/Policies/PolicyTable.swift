@@ -118,6 +118,11 @@ public final class PolicyTable: Sendable {
   package let home: Policy<NamespaceHome> = Policy<NamespaceHome>("the active region and failover state (internal)")
     .namespace("meridian_home", path: nil)
 
+  package let sharedAddress: Policy<SharedAddress> = Policy<SharedAddress>(
+    "the address of the load balancer in front of all regions (internal)"
+  )
+  .namespace("meridian_shared_address", path: nil).checked(PolicyCheck.itself)
+
   package let epochTrail: Policy<EpochTrail> = Policy<EpochTrail>("the failover epochs seen here (internal)")
     .namespace("meridian_epoch_trail", path: nil)
 

@@ -39,6 +39,8 @@ struct AddressProbe: Sendable {
 
   var name: String { "\(HostText(host: host, port: port))" }
 
+  var endpoint: HostPort { HostPort(host: host, port: port) }
+
   /// Nil if the host answers.
   func problem(on loop: any EventLoop) async -> String? {
     do {

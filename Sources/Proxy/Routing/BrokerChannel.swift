@@ -20,6 +20,8 @@ final class BrokerChannel: @unchecked Sendable {
   private(set) var isOpen: Bool = false
   /// The requests that need an error if the channel does not open.
   private(set) var waitingRequests: [UInt64] = []
+  /// If a channel ends with unanswered requests, the client would wait for its timeout.
+  private(set) var unanswered: Int = 0
   private var waiting: ByteBuffer = .init()
   /// Replicated messages and topic lists can exceed the limit for clients.
   private var decoder: PulsarFrameDecoder = .init(maxMessageSize: Int(Int32.max), maxCommandSize: Int(Int32.max))
@@ -47,6 +49,24 @@ final class BrokerChannel: @unchecked Sendable {
       connection?.writeAndFlush(frame)
     } else {
       waiting.writeImmutableBuffer(frame)
+    }
+  }
+
+  func noteSent(_ type: ProtoBaseCommand.TypeEnum?) {
+    switch type {
+    case .send?, .ack?, .flow?, .redeliverUnacknowledgedMessages?: break
+    default: unanswered += 1
+    }
+  }
+
+  func noteReceived(_ type: ProtoBaseCommand.TypeEnum?) {
+    switch type {
+    case .sendReceipt?, .sendError?, .message?, .ackResponse?, .ping?, .pong?, .connected?, .authChallenge?,
+      .closeProducer?, .closeConsumer?, .activeConsumerChange?, .reachedEndOfTopic?, .topicMigrated?:
+      break
+    // The updates of a watcher would end silently with the channel, so it counts as unanswered.
+    case .watchTopicListSuccess?, .watchTopicUpdate?: break
+    default: unanswered = max(0, unanswered - 1)
     }
   }
 

@@ -14,16 +14,30 @@ struct RouteTable {
     case owner
   }
 
-  /// It takes what any broker can answer, including requests to transaction coordinators.
-  static let first: Channel = 0
   static let capacity: Int = 100_000
 
+  /// It takes what any broker can answer, including requests to transaction coordinators.
+  var main: Channel = 0
   private var routes: [FrameHead.Handle: Channel] = [:]
+  /// The producers and consumers that their broker has closed, and the client has not opened again.
+  private var dismissed: Set<FrameHead.Handle> = []
 
   /// Routes that the client has abandoned count too. A new connection starts without them.
   var isFull: Bool { routes.count >= Self.capacity }
 
-  mutating func open(_ handle: FrameHead.Handle, at channel: Channel) { routes[handle] = channel }
+  mutating func open(_ handle: FrameHead.Handle, at channel: Channel) {
+    routes[handle] = channel
+    dismissed.remove(handle)
+  }
+
+  mutating func noteClosedByBroker(_ handle: FrameHead.Handle) {
+    if routes[handle] != nil { dismissed.insert(handle) }
+  }
+
+  /// Whether the client still believes that it has a producer or consumer there.
+  func isInUse(_ channel: Channel) -> Bool { routes.contains { $0.value == channel && !dismissed.contains($0.key) } }
+
+  func hasRoutes(to channel: Channel) -> Bool { routes.values.contains(channel) }
 
   /// For a channel that never opened.
   mutating func remove(_ channel: Channel) { routes = routes.filter { $0.value != channel } }
@@ -34,14 +48,16 @@ struct RouteTable {
     // A broker ignores an answer that it has not asked for.
     case .ping?, .pong?, .authResponse?: return .allChannels
     case .closeProducer?, .closeConsumer?:
-      return .channel(head.handle.flatMap { routes.removeValue(forKey: $0) } ?? Self.first)
-    default: return .channel(head.handle.flatMap { routes[$0] } ?? Self.first)
+      guard let handle = head.handle, let channel = routes.removeValue(forKey: handle) else { return .channel(main) }
+      dismissed.remove(handle)
+      return .channel(channel)
+    default: return .channel(head.handle.flatMap { routes[$0] } ?? main)
     }
   }
 
   /// Whether the client gets a broker's frame. It could not tell a former owner's last frames from the new owner's.
   func passes(_ head: FrameHead, from channel: Channel) -> Bool {
-    if head.type == .pong || head.type == .connected { return channel == Self.first }
+    if head.type == .pong || head.type == .connected { return channel == main }
     return (head.handle.flatMap { routes[$0] } ?? channel) == channel
   }
 }

@@ -8,8 +8,8 @@ import Transport
 /// Makes a region's brokers look like one, for a client that cannot tell the proxy which of them it wants. Confined to the
 /// client's loop.
 ///
-/// Each broker gets the client's own CONNECT, and decides what the client may do. Frames pass unchanged. The loss of an open
-/// channel ends the session, because only the client can repeat what was in flight.
+/// Each broker gets the client's own CONNECT, and decides what the client may do. Frames pass unchanged. The loss of a
+/// channel that is in use ends the session, because only the client can repeat what was in flight.
 final class RoutedSession: ConnectionOwner, @unchecked Sendable {
   private enum Phase {
     /// The first broker is checking the credentials. Until it has accepted them, the client is not read.
@@ -21,6 +21,7 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
   }
 
   private static let linger: TimeAmount = .seconds(5)
+  private static let reopeningTime: TimeAmount = .seconds(3)
 
   private let service: ProxyService
   private let client: Connection
@@ -28,7 +29,9 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
   private var phase: Phase = .greeting
   private var table: RouteTable = .init()
   private var channels: [BrokerChannel] = []
-  private var lastChannel: RouteTable.Channel = RouteTable.first
+  private var lastChannel: RouteTable.Channel = 0
+  /// The channels of brokers that have stopped cleanly, and by when the client must have opened its topics elsewhere.
+  private var retired: [RouteTable.Channel: NIODeadline] = [:]
   private var decoder: PulsarFrameDecoder = .init()
   /// Whole frames of the client that have not been passed on.
   private var unrouted: ByteBuffer = .init()
@@ -40,7 +43,7 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
     over connection: Connection
   ) {
     (self.service, self.client, self.greeting) = (service, client, greeting)
-    channels = [BrokerChannel(RouteTable.first, to: broker.session)]
+    channels = [BrokerChannel(table.main, to: broker.session)]
     channels[0].greet(with: greeting, over: connection)
     checkBrokers()
   }
@@ -75,6 +78,8 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
 
   private func channel(of connection: Connection) -> BrokerChannel? { channels.first { $0.connection === connection } }
 
+  private var mainChannel: BrokerChannel { channels.first { $0.number == table.main } ?? channels[0] }
+
   private var readsClient: Bool { phase == .routing && channels.allSatisfy(\.isWritable) }
 
   /// Routes what the client has sent, and reads each side only while the other takes more.
@@ -102,7 +107,11 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
     let head = try FrameHead(of: unrouted)
     guard let frame = unrouted.readSlice(length: head.size) else { throw .malformedFrame("the frame is incomplete") }
     switch table.route(fromClient: head) {
-    case .channel(let number): channels.first { $0.number == number }?.send(frame)
+    case .channel(let number):
+      // Any broker refuses a request of a closed producer or consumer.
+      let channel: BrokerChannel = channels.first { $0.number == number } ?? mainChannel
+      channel.noteSent(head.type)
+      channel.send(frame)
     case .owner: findOwner(for: TopicRequest(try ProtoBaseCommand(frame: frame)), frame)
     case .allChannels:
       if head.type == .authResponse { greeting.refresh(with: try ProtoBaseCommand(frame: frame).authResponse) }
@@ -138,8 +147,9 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
     guard !table.isFull else { return close(because: "it has \(RouteTable.capacity) producers and consumers") }
     let owner: BrokerSession? = request.topic.flatMap(service.watch.map.destination(of:))
     // Without an owner, any broker either acquires the topic or says why not.
-    let channel: BrokerChannel = owner.flatMap(channel(to:)) ?? channels[0]
+    let channel: BrokerChannel = owner.flatMap(channel(to:)) ?? mainChannel
     if let handle = request.handle { table.open(handle, at: channel.number) }
+    channel.noteSent(nil)
     channel.send(frame, request: request.id)
   }
 
@@ -189,6 +199,10 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
         channel.send(pong)
       }
       let passes: Bool = table.passes(head, from: channel.number)
+      channel.noteReceived(head.type)
+      if passes, head.type == .closeProducer || head.type == .closeConsumer, let handle = head.handle {
+        table.noteClosedByBroker(handle)
+      }
       if !passes { endRun() }
       rest.moveReaderIndex(forwardBy: head.size)
       if !passes { run = rest }
@@ -219,6 +233,9 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
         if !client.isWritable { channel.excuseSilence() }
         if channel.isSilent || !service.watch.map.has(channel.broker) { lose(channel, "it does not answer") }
       }
+      // Rust ignores the close of a producer, and opens it again only on a new connection.
+      retired = retired.filter { table.hasRoutes(to: $0.key) }
+      if retired.values.contains(where: { $0 < .now() }) { close() }
       advance()
       if phase != .closed { checkBrokers() }
     }
@@ -227,8 +244,9 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
   /// A broker that cannot be reached fails only the requests for its own topics.
   private func lose(_ channel: BrokerChannel, _ reason: String) {
     guard let index = channels.firstIndex(where: { $0 === channel }) else { return }
+    if channel.isOpen { return retire(at: index) }
     // Errors would pile up for a client that does not read them.
-    guard !channel.isOpen, channel.number != RouteTable.first, client.waitingBytes < 16 << 20 else { return close() }
+    guard channel.number != table.main, client.waitingBytes < 16 << 20 else { return close() }
     channels.remove(at: index)
     table.remove(channel.number)
     channel.connection?.close()
@@ -236,6 +254,18 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
       client.writeAndFlush(
         ProtoBaseCommand.error(id, .serviceNotReady, "The proxy cannot reach the broker: \(reason)").frame)
     }
+  }
+
+  /// A broker that stops cleanly has closed its producers and consumers, so those at other brokers can continue.
+  private func retire(at index: Int) {
+    let channel: BrokerChannel = channels[index]
+    guard channel.unanswered == 0, !table.isInUse(channel.number),
+      let other = channels.first(where: { $0 !== channel && $0.isOpen })
+    else { return close() }
+    channels.remove(at: index)
+    if table.main == channel.number { table.main = other.number }
+    retired[channel.number] = .now() + Self.reopeningTime
+    channel.connection?.close()
   }
 
   private func close(because reason: String) {

@@ -1089,6 +1089,13 @@ public struct ProtoCommandConnect: Message {
   public var meridianRoutingScheme: String { get { _meridianRoutingScheme ?? "" } set { _meridianRoutingScheme = newValue } }
   public var hasMeridianRoutingScheme: Bool { _meridianRoutingScheme != nil }
   public mutating func clearMeridianRoutingScheme() { _meridianRoutingScheme = nil }
+  /// Set by Meridian's proxy: the host name in the client's TLS handshake, and the proxy's own IP address and port.
+  public var meridianServerName: String { get { _meridianServerName ?? "" } set { _meridianServerName = newValue } }
+  public var hasMeridianServerName: Bool { _meridianServerName != nil }
+  public mutating func clearMeridianServerName() { _meridianServerName = nil }
+  public var meridianProxyAddress: String { get { _meridianProxyAddress ?? "" } set { _meridianProxyAddress = newValue } }
+  public var hasMeridianProxyAddress: Bool { _meridianProxyAddress != nil }
+  public mutating func clearMeridianProxyAddress() { _meridianProxyAddress = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _clientVersion: String?
@@ -1104,6 +1111,8 @@ public struct ProtoCommandConnect: Message {
   private var _proxyVersion: String?
   private var _meridianClientAddress: String?
   private var _meridianRoutingScheme: String?
+  private var _meridianServerName: String?
+  private var _meridianProxyAddress: String?
 
   public var missingField: String? {
     if _clientVersion == nil { return "CommandConnect.client_version" }
@@ -1127,6 +1136,8 @@ public struct ProtoCommandConnect: Message {
       case 90: _proxyVersion = try reader.byteString().text
       case 8002: _meridianClientAddress = try reader.byteString().text
       case 8010: _meridianRoutingScheme = try reader.byteString().text
+      case 8018: _meridianServerName = try reader.byteString().text
+      case 8026: _meridianProxyAddress = try reader.byteString().text
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -1135,6 +1146,8 @@ public struct ProtoCommandConnect: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.string(8026, _meridianProxyAddress)
+    writer.string(8018, _meridianServerName)
     writer.string(8010, _meridianRoutingScheme)
     writer.string(8002, _meridianClientAddress)
     writer.string(90, _proxyVersion)

@@ -236,6 +236,9 @@ final class TLSEngine {
       peer = TLSPeer(certificate, chain: SSL_get0_verified_chain(ssl))
       peer.isVerified = SSL_get_verify_result(ssl) == X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE
     }
+    if context.role == .server, let name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name) {
+      peer.serverName = String(cString: name).lowercased()
+    }
     peer.protocolVersion = String(cString: SSL_get_version(ssl))
     peer.cipherSuite = SSL_CIPHER_get_name(SSL_get_current_cipher(ssl)).map { String(cString: $0) } ?? ""
     return peer

@@ -24,6 +24,8 @@ public struct TLSPeer: Sendable, Hashable {
   /// The chain (PEM) of a client certificate from one of the ``GuestAuthorities``. The names are then empty, and ``isVerified``
   /// is false.
   package var guestChain: String?
+  /// The host name that a client has asked for (SNI), in lower case. It proves nothing.
+  package var serverName: String?
 
   /// In bytes. A proxy passes the chain on in an HTTP header.
   package static let longestGuestChain: Int = 16 << 10

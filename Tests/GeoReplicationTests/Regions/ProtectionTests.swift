@@ -111,8 +111,10 @@ import TopicLog
       try await pair.eu.stop()
       if failsOver {
         var home = NamespaceHome()
-        (home.epoch, home.region, home.address, home.sinceMs) = (1, "us", pair.us.broker.ports.address, WallClock.nowMs())
-        try await pair.us.broker.failover.store(home, of: topic.namespace)
+        (home.epoch, home.region, home.address, home.sinceMs) = (
+          1, "us", pair.us.broker.ports.address, WallClock.nowMs()
+        )
+        _ = try await pair.us.broker.failover.store(home, of: topic.namespace)
       }
       try await pair.us.stop()
       try await pause(for: TimeAmount.seconds(60))
