@@ -77,6 +77,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var isAddressPublic: Bool?
   /// True if clients that need a routing proxy can be sent here.
   package var routesProxiedClients: Bool?
+  /// The address of the load balancer in front of all regions, as this region has stored it.
+  package var sharedAddress: SharedAddress?
   /// True while the region is closed to clients.
   package var isClosed: Bool?
   /// The regions that it replicates the namespace to.

@@ -408,6 +408,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.replication.messenger) }
     state.pending = pending
     state.epochsLeft = home.epochsLeft
+    state.sharedAddress = broker.policies.cachedPolicies(for: namespace)?.sharedAddress
     state.copy = broker.policies.cachedPolicies(for: namespace)?.copyRecord
     if broker.configuration.transactionCoordinatorEnabled,
       EpochTrail.lastUndrainedEpoch(of: state.home, broker.policies.cachedPolicies(for: namespace)?.epochTrail) > 0
