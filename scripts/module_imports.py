@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that Package.swift lists every import in Sources, and that the client commands need no server module.
+"""Checks that Package.swift covers every import, and that the client commands need no server module.
 
 SwiftPM accepts an undeclared import whenever that module happens to be built already.
 """
@@ -19,6 +19,7 @@ GROUND: re.Pattern[str] = re.compile(r"^let ground\b.*", re.MULTILINE)
 TARGET: re.Pattern[str] = re.compile(
     r'(?:floor\(|name:)\s*"(\w+)",\s*(?:dependencies:\s*(?:named\(\s*)?)?(\[[^]]*\])?[\s+]*(ground)?'
 )
+TESTS: re.Pattern[str] = re.compile(r'\btests\(\s*"(\w+)",\s*(\[[^]]*\])?[\s+]*(ground)?')
 IMPORT: re.Pattern[str] = re.compile(r"^ *(?:@\S+ )*(?:\w+ )?import (?:\w+ (?=\w+\.))?(\w+)", re.MULTILINE)
 
 
@@ -28,6 +29,8 @@ def declared_dependencies(manifest: str) -> dict[str, set[str]]:
     graph: dict[str, set[str]] = {}
     for target, listed, has_ground in TARGET.findall(manifest):
         graph.setdefault(target, set()).update(NAME.findall(listed), ground if has_ground else [])
+    for target, listed, has_ground in TESTS.findall(manifest):
+        graph[f"{target}Tests"] = {target, "TestSupport", *NAME.findall(listed), *(ground if has_ground else [])}
     return graph
 
 
@@ -38,6 +41,17 @@ def undeclared_imports(sources: Path, graph: dict[str, set[str]]) -> Iterator[st
         for path in sorted((sources / module).rglob("*.swift")):
             for name in sorted(undeclared.intersection(IMPORT.findall(path.read_text()))):
                 yield f"{path.relative_to(sources.parent)}: add {name} to the dependencies of {module} in Package.swift"
+
+
+def unordered_test_imports(tests: Path, graph: dict[str, set[str]]) -> Iterator[str]:
+    """Tests may also import the dependencies of their dependencies, which are built before them."""
+    for target in sorted(path.name for path in tests.iterdir() if path.name in graph):
+        reached: set[str] = {target}
+        while more := {name for known in reached for name in graph.get(known, set())} - reached:
+            reached |= more
+        for path in sorted((tests / target).rglob("*.swift")):
+            for name in sorted((set(graph) - reached).intersection(IMPORT.findall(path.read_text()))):
+                yield f"{path.relative_to(tests.parent)}: add {name} to the dependencies of {target} in Package.swift"
 
 
 def server_dependencies(graph: dict[str, set[str]]) -> Iterator[str]:
@@ -59,6 +73,7 @@ def main(root: Path) -> int:
     problems: list[str] = [
         *(f"Package.swift: no target {name}; update {__file__}" for name in sorted({CLIENT, *SERVERS} - set(graph))),
         *undeclared_imports(root / "Sources", graph),
+        *unordered_test_imports(root / "Tests", graph),
         *server_dependencies(graph),
     ]
     for problem in problems:
