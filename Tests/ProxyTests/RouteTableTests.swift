@@ -51,6 +51,19 @@ import Testing
     #expect(found == [.channel(1), .channel(0), .channel(2), .channel(0)])
   }
 
+  @Test mutating func aChannelIsUnusedOnceItsBrokerHasClosedEverything() throws {
+    var states = [[table.isInUse(1), table.hasRoutes(to: 1)]]
+    table.noteClosedByBroker(.producer(7))
+    states.append([table.isInUse(1), table.hasRoutes(to: 1)])
+    table.open(.producer(7), at: 3)
+    states.append([table.isInUse(1), table.hasRoutes(to: 1)])
+    states.append([table.isInUse(3), table.isInUse(2)])
+    #expect(states == [[true, true], [false, true], [false, false], [true, true]])
+    table.main = 2
+    let found = try route(.lookup)
+    #expect(found == .channel(2))
+  }
+
   @Test mutating func aFormerOwnerOnlyAnswersRequests() throws {
     table.open(.consumer(7), at: 3)
     let types: [ProtoBaseCommand.TypeEnum] = [.message, .closeConsumer, .ackResponse, .pong]
