@@ -12,6 +12,7 @@ from auto_drills import TIMEOUT, AutoDrill, Voters
 from backups import QUICK, Vault, read_all
 from meridian import BINARY, eventually
 from processes import run
+from sites import Sites
 from test_copy_audit import assert_backlog, publish
 from test_overload import running, small_disk  # noqa: F401
 from test_stored_ids import down
@@ -189,3 +190,21 @@ def test_a_restore_pauses_before_the_disk_is_full(tmp_path, small_disk):  # noqa
             filler.unlink()
             assert restore.wait(TIMEOUT) == 0
         assert read_all(region.url, "public/copy/t") == payloads
+
+
+def test_the_plan_warns_if_another_region_lacks_the_space(tmp_path, small_disk):  # noqa: F811
+    (tmp_path / "eu").mkdir()
+    (tmp_path / "eu/data").symlink_to(tmp_path / "data")
+    vault = Vault(tmp_path)
+    with Sites(tmp_path, diskCheckInterval=100, **QUICK) as sites, contextlib.closing(sites.us.client()) as client:
+        sites.run("join", "us", "eu", "--namespace=acme/orders", "--namespace=acme/copy")
+        sites.run("backup", "enable", "acme/orders", "--to", vault.url, *vault.options, "--context=us")
+        client.subscribe("acme/orders/t", "work").close()
+        producer = client.create_producer("acme/orders/t")
+        for number in range(20):
+            producer.send(random.Random(number).randbytes(1 << 20))
+        sites.run("backup", "status", "acme/orders", "--wait", "--context=us")
+        plan = ("backup", "restore", vault.url, *vault.options, "--into=acme/copy", "--topic=t", "--dry-run")
+        assert "room for" not in sites.run(*plan, "--context=us")
+        (tmp_path / "data/filler").write_bytes(bytes(int((0.93 - small_disk()) * (600 << 20))))
+        eventually(lambda: "eu has room for" in sites.run(*plan, "--context=us"))

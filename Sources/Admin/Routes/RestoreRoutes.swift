@@ -14,7 +14,7 @@ struct RestoreRoutes {
     routes.get(one, needs: .operate) { request in
       if try request.flag("outlook") {
         return try await .json(
-          site(request).outlook(replicas: services.configuration.writeQuorum, asksPeers: request.flag("peers")))
+          site(request).outlook(asksPeers: request.flag("peers")))
       }
       return try await site(request).unfinished().map { try .json($0) } ?? .noContent
     }

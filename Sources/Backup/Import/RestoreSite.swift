@@ -21,13 +21,12 @@ package struct RestoreSite: Sendable {
   package func unfinished() async throws -> RestoreOrder? { try await storedPolicies()?.restore }
 
   /// - Parameter asksPeers: false if only the free space is needed.
-  package func outlook(replicas: Int, asksPeers: Bool) async -> RestoreOutlook {
+  package func outlook(asksPeers: Bool) async -> RestoreOutlook {
     let policies: NamespacePolicies? = store.cachedPolicies(for: namespace)
     return RestoreOutlook(
-      roomBytes: RestoreOutlook.room(
-        on: broker.bookies, replicas: policies?.persistence?.bookkeeperWriteQuorum ?? replicas),
+      roomBytes: broker.freeBytes(for: namespace),
       earlierReleases: asksPeers && policies?.replicationQuorum != nil ? await shared.earlierReleases() : [],
-      sharesIDs: policies?.home?.series != nil)
+      sharesIDs: policies?.home?.series != nil, peerRoomBytes: asksPeers ? await shared.freeBytes() : nil)
   }
 
   // MARK: Beginning

@@ -1,5 +1,4 @@
 import EventLoops
-import Ledgers
 
 /// What a region knows about a restore before it begins. The names are on the wire.
 package struct RestoreOutlook: Codable, Sendable {
@@ -8,19 +7,8 @@ package struct RestoreOutlook: Codable, Sendable {
   /// The regions that cannot keep the topics closed.
   var earlierReleases: [String] = []
   var sharesIDs: Bool = false
-
-  /// Ledgers spread evenly, so the fullest disk decides. Bookies on one host with the same size probably share it.
-  static func room(on bookies: [BookieInfo], replicas: Int) -> Int64? {
-    var disks: [String: Int64] = [:]
-    for bookie in bookies where !bookie.isReadOnly {
-      guard let free = bookie.freeDiskBytes, let total = bookie.totalDiskBytes else { continue }
-      // One hundredth stays for the other namespaces.
-      let reserved: Double = Double(total) * (1.01 - min(1, max(0.1, bookie.diskUsageLimit ?? 0.95)))
-      let key: String = "\(bookie.host) \(total)"
-      disks[key] = min(disks[key] ?? .max, max(0, free &- Int64(reserved)))
-    }
-    return disks.values.min().map { $0 / Int64(max(1, replicas)) &* Int64(disks.count) }
-  }
+  /// The same as `roomBytes` for the other regions of the namespace, as far as they have answered.
+  var peerRoomBytes: [String: Int64]?
 }
 
 /// Keeps a restore within the free space, which bookies report only every few seconds. A value without I/O.

@@ -7,7 +7,7 @@ struct RestoreEffects {
   let outlook: RestoreOutlook
   let bytes: Int64
 
-  var findings: [Finding] { [space, quorum, sharedIDs, sequenceIDs].compactMap { $0 } }
+  var findings: [Finding] { [space, peerSpace, quorum, sharedIDs, sequenceIDs].compactMap { $0 } }
 
   private var space: Finding? {
     guard let room = outlook.roomBytes else {
@@ -20,6 +20,17 @@ struct RestoreEffects {
         + "but the restore has up to \(Humanize.bytes(Double(bytes)))",
       remedy:
         "It pauses before a bookie would become read-only. Add disk space, or restore less with --topic or --since.")
+  }
+
+  private var peerSpace: Finding? {
+    let small: [String] = (outlook.peerRoomBytes ?? [:]).filter { $0.value < bytes }.sorted { $0.key < $1.key }.map {
+      "\($0.key) has room for \(Humanize.bytes(Double($0.value)))"
+    }
+    guard !small.isEmpty else { return nil }
+    return Finding(
+      .operation, .warning,
+      "Replicating up to \(Humanize.bytes(Double(bytes))) of restored messages can make the bookies of other regions read-only",
+      items: small, remedy: "Add disk space there, or restore less with --topic or --since.")
   }
 
   private var quorum: Finding? {

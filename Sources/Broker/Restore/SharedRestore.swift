@@ -13,6 +13,7 @@ package struct SharedRestore: Sendable {
     var order: RestoreOrder?
     /// Whether the topics were opened, by ``RestoreOrder/startedAtMs``.
     var outcomes: [String: Bool]
+    var freeBytes: Int64?
   }
 
   static let root: String = "/restore-outcomes/"
@@ -34,6 +35,18 @@ package struct SharedRestore: Sendable {
         return nil
       } catch { return error is CopyCall.Unsupported ? peer : nil }
     }.compactMap { $0 }
+  }
+
+  /// The free space of the other regions that answer, which receive a restore by replication.
+  package func freeBytes() async -> [String: Int64] {
+    let names: [String] = peers
+    let found: [Int64?] = await names.concurrentMap { peer -> Int64? in
+      let reply: News? = try? await withTimeout(.seconds(5), on: broker.context.group.any()) { () -> News in
+        try await CopyCall.restore(news: News(outcomes: [:])).send(to: peer, about: namespace, from: broker)
+      }
+      return reply?.freeBytes
+    }
+    return Dictionary(uniqueKeysWithValues: zip(names, found)).compactMapValues { $0 }
   }
 
   /// Returns why some regions have not taken part.
@@ -144,6 +157,8 @@ package struct SharedRestore: Sendable {
     let outcomes: [(String, Bool)] = try await host.metadata.list(prefix: prefix).suffix(Self.mostOutcomes).map {
       (String($0.key.dropFirst(prefix.count)), $0.value == Array("true".utf8))
     }
-    return News(order: order?.importer == nil ? nil : order, outcomes: Dictionary(uniqueKeysWithValues: outcomes))
+    return News(
+      order: order?.importer == nil ? nil : order, outcomes: Dictionary(uniqueKeysWithValues: outcomes),
+      freeBytes: broker.freeBytes(for: namespace))
   }
 }
