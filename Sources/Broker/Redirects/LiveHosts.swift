@@ -1,6 +1,7 @@
 import Catalog
 import EventLoops
 import Inputs
+import Ownership
 
 /// Which hosts of the regions' public addresses answered this broker's last probe. Thread-safe.
 package final class LiveHosts: Sendable {

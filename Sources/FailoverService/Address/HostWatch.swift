@@ -2,6 +2,7 @@ import Broker
 import Catalog
 import EventLoops
 import Inputs
+import Ownership
 
 /// Probes the hosts that lookups choose from. Go and Rust fail a subscription if its lookup names a proxy that is down.
 struct HostWatch: Sendable {
