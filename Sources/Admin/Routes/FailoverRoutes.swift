@@ -19,6 +19,7 @@ struct FailoverRoutes {
 
   func register(_ routes: inout RouteBuilder) {
     let one = "/meridian/v1/namespaces/:tenant/:namespace/failover"
+    SharedAddressRoutes(services: services).register(&routes)
     routes.get("/meridian/v1/failover", needs: .observe) { _ in
       try .json(await broker.elector.completing(broker.failover.states))
     }

@@ -23,6 +23,7 @@ struct NamespaceRoutes {
       var shown = try await policies.policies(for: try request.namespace).hidingSecrets
       shown.policySync = nil
       shown.home = nil
+      shown.sharedAddress = nil
       shown.epochTrail = nil
       shown.clientMove = nil
       shown.seriesEnrolment = nil
@@ -37,6 +38,7 @@ struct NamespaceRoutes {
         request.isBodyEmpty ? NamespacePolicies() : try request.json(NamespacePolicies.self, "namespace policies")
       // Only a superuser may fail over, and a tenant admin can create namespaces.
       body.home = nil
+      body.sharedAddress = nil
       body.epochTrail = nil
       body.clientMove = nil
       // The body may be a copy of another namespace, whose refill does not apply to this one.

@@ -154,9 +154,10 @@ extension ClientSession {
     return uses
   }
 
-  /// Empty if the connection does not use the namespace.
+  /// Empty if the connection does not use the namespace, or has come through its shared address, where any library follows.
   func libraries(in namespace: NamespaceName) -> [ConnectedLibrary] {
-    topicUses.map(\.topic).filter { $0.namespace == namespace }.min().map { [connectedLibrary(using: $0)] } ?? []
+    guard !usesSharedAddress(of: namespace) else { return [] }
+    return topicUses.map(\.topic).filter { $0.namespace == namespace }.min().map { [connectedLibrary(using: $0)] } ?? []
   }
 
   func connectedLibrary(using topic: TopicName) -> ConnectedLibrary {

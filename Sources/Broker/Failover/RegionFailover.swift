@@ -25,7 +25,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
   private var local: String { broker.policies.localCluster }
 
   /// Where clients reach this region.
-  var address: BrokerAddress {
+  package var address: BrokerAddress {
     broker.initialConfiguration.publicAddress ?? BrokerAddress(broker.policies.cachedCluster(local) ?? ClusterData())
   }
 

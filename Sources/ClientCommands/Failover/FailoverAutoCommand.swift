@@ -25,13 +25,15 @@ struct FailoverAutoCommand: ParsableCommand {
         about warnings. Returns when the active region has its lease and a standby is
         eligible. From then on, an active region that reaches neither other voter stops
         serving. An interrupted command can be repeated. Options that are omitted are
-        turned off, but the witness and the choice of message IDs are kept.
+        turned off, but the witness, the shared address and the choice of message IDs
+        are kept.
 
         Turns on the replication of subscriptions and, with three regions, relays,
         where those policies are unset.
 
         Examples:
           meridian failover auto enable acme/orders --active us --observe
+          meridian failover auto enable acme/orders --active us --address orders.example.com:6651
           meridian failover auto enable acme/orders --active us --witness ap --continue-alone
         """)
 
@@ -51,12 +53,14 @@ struct FailoverAutoCommand: ParsableCommand {
     @Flag(help: "Return to the --active region with a planned failover when it has been healthy for ten minutes.")
     var failBack: Bool = false
     @OptionGroup var messageIDs: MessageIDOption
+    @OptionGroup var shared: SharedAddressOption
     @OptionGroup var options: Options
 
     func run() async throws {
       var settings: AutoFailoverOperation.Settings = AutoFailoverOperation.Settings(active: active, witness: witness)
       (settings.observes, settings.continuesAlone) = (observe, continueAlone)
       (settings.allowsLoss, settings.failsBack, settings.messageIDs) = (allowLoss, failBack, messageIDs.choice)
+      settings.sharedAddress = try shared.choice()
       try await options.run(.enable(settings), of: NamespaceName(namespace.name))
     }
   }

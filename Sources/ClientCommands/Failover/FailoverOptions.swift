@@ -67,6 +67,24 @@ struct MessageIDOption: ParsableArguments {
   var choice: MessageIDChoice?
 }
 
+/// `--address`.
+struct SharedAddressOption: ParsableArguments {
+  @Option(
+    help: ArgumentHelp(
+      "Shared address of the namespace: the DNS name and TLS port of a load balancer in front of all regions.",
+      discussion:
+        "Its clients are never sent to a region's own address. `off` removes it. Default: the stored address.",
+      valueName: "host:port"))
+  var address: String?
+
+  func validate() throws { _ = try choice() }
+
+  func choice() throws -> SharedAddressChoice? {
+    guard let address else { return nil }
+    do { return try SharedAddressChoice(address) } catch { throw ValidationError("--address: \(error)") }
+  }
+}
+
 /// The options that `plan` and `run` share.
 struct FailoverTarget: ParsableArguments {
   @Option(help: ArgumentHelp("Region or context that becomes the active region.", valueName: "region")) var to: String
@@ -87,11 +105,16 @@ struct FailoverTarget: ParsableArguments {
   var application: PathArgument?
   @Flag(help: "Treat warnings as problems. They never stop a forced failover.") var strict: Bool = false
   @OptionGroup var messageIDs: MessageIDOption
+  @OptionGroup var shared: SharedAddressOption
 
   func operations(
     _ scope: FailoverScope, in mesh: FailoverMesh, configure: (inout FailoverOperation) -> Void = { _ in }
   ) throws -> [FailoverOperation] {
     let target = try mesh.region(to)
+    let address: SharedAddressChoice? = try shared.choice()
+    guard !scope.all || address?.address == nil else {
+      throw ValidationError("--address cannot be used with --all: each namespace needs its own DNS name")
+    }
     let credential: ClientCredential? = try application.flatMap {
       try ClientCredential(plugin: "token", parameters: "file://\($0.absolute)")
     }
@@ -106,6 +129,7 @@ struct FailoverTarget: ParsableArguments {
       var operation: FailoverOperation = FailoverOperation(namespace, to: target.name, in: mesh)
       (operation.isForced, operation.serviceURLs) = (force, serviceURLs)
       (operation.isStrict, operation.application, operation.messageIDs) = (strict, credential, messageIDs.choice)
+      operation.sharedAddress = address
       operation.onPlanWait = { ProgressLine.update($0) }
       configure(&operation)
       return operation

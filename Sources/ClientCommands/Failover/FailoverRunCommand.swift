@@ -18,11 +18,13 @@ struct FailoverRunCommand: AsyncParsableCommand {
       Reports how many producers and consumers left, and how many arrived. `meridian lag`
       and `meridian doctor` warn until all have arrived.
 
-      To change --message-ids without moving the clients, specify the active region. The
-      command then exits 1 if the regions cannot share IDs.
+      To change --address or --message-ids without moving the clients, specify the active
+      region. The command then exits 1 if the regions cannot share IDs. The address is
+      stored before the first step, and only if every region answers and can use it.
 
       Examples:
         meridian failover run acme/orders --to eu
+        meridian failover run acme/orders --to us --address orders.example.com:6651
         meridian failover run acme/orders --to us --message-ids shared
         meridian failover run --all --to eu --force --yes
       """)
@@ -86,8 +88,10 @@ struct FailoverRunCommand: AsyncParsableCommand {
       let what = plans.count == 1 ? "\(plans[0].namespace)" : "\(plans.count) namespaces"
       let risk = target.force ? ", without the messages that are at risk" : ""
       let verb: String = plans.allSatisfy { $0.home.region == $0.to && $0.messageIDs.changes } ? "reconnect" : "move"
-      try Confirmation.ask(
-        for: plans[0].to, "All clients of \(what) will \(verb) to \(plans[0].to)\(risk)", or: "--yes")
+      let effect: String =
+        plans.allSatisfy(\.changesOnlyAddress)
+        ? "The shared address of \(what) will change" : "All clients of \(what) will \(verb) to \(plans[0].to)\(risk)"
+      try Confirmation.ask(for: plans[0].to, effect, or: "--yes")
     }
     let ended: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
     let interrupt = LastWord(grace: .zero) {

@@ -11,9 +11,9 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     commandName: "status", abstract: "Show the active region of a namespace, and any failover in progress.",
     discussion: """
       Also shows what each region does with clients, which differs while a region has
-      not heard of a failover, and whether a failover would keep the message IDs. With
-      automatic failover, shows what each voter knows, and the latest decisions.
-      The exit code does not depend on what is found.
+      not heard of a failover, the shared address, and whether a failover would keep the
+      message IDs. With automatic failover, shows what each voter knows, and the latest
+      decisions. The exit code does not depend on what is found.
 
       Example: meridian failover status acme/orders
       """)
@@ -28,6 +28,10 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     let auto: AutoFailoverStatus?
     /// Nil if only a witness answers.
     var messageIds: MessageIDStatus?
+    /// `host:port`; nil if no region has one.
+    var sharedAddress: String?
+    /// The regions that have stored another shared address, or none; nil if all agree.
+    var regionsWithoutAddress: [String]?
   }
 
   @Argument(help: "Namespace, as tenant/namespace (default: all replicated namespaces).")
@@ -67,10 +71,13 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     let elections: [AutoFailoverStatus?] = try await AutoFailoverStatus.all(
       of: surveys, in: mesh, options.mesh.regionSet(), timeout: options.timeout.duration())
     return surveys.enumerated().map { index, survey in
-      Status(
+      let address: SharedAddress? = survey.storedSharedAddress
+      let others: [String] = survey.states.filter { $0.value.sharedAddress != address }.keys.sorted()
+      return Status(
         namespace: namespaces[index], home: survey.home, regions: survey.states.mapValues(\.home),
         unreachable: survey.unreachable, auto: elections[index],
-        messageIds: MessageIDStatus(of: namespaces[index], survey))
+        messageIds: MessageIDStatus(of: namespaces[index], survey), sharedAddress: address?.description,
+        regionsWithoutAddress: others.isEmpty ? nil : others)
     }
   }
 
@@ -95,6 +102,12 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     if let target = status.home.transition?.to {
       notes.append("To finish: meridian failover run \(status.namespace) --to \(target)")
       notes.append("To abandon: meridian failover cancel \(status.namespace)")
+    }
+    if let address = status.sharedAddress {
+      let gap: String? = status.regionsWithoutAddress.map {
+        ", but not in \($0.joined(separator: ", ")); see `meridian lag`"
+      }
+      notes.append("Shared address: \(address)\(gap ?? "")")
     }
     notes += status.messageIds?.lines ?? []
     return ["\(status.namespace): \(status.home.statusText)"] + table.lines(tables.layout) + notes

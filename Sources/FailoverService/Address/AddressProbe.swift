@@ -41,13 +41,24 @@ struct AddressProbe: Sendable {
 
   var endpoint: HostPort { HostPort(host: host, port: port) }
 
+  /// The DNS names in the host's certificate; nil if it does not answer. Go ignores the common name, so that does not count.
+  func certificateNames(on loop: any EventLoop) async -> [String]? {
+    // Another watch reports why a host does not answer.
+    try? await withTimeout(Self.timeout, on: loop, cancels: false) { () async throws -> [String] in
+      let connection: Connection = try await connect(on: loop)
+      return try await loop.submit { () throws -> [String] in
+        defer { connection.close() }
+        guard let peer = connection.peer else { throw ConnectionError.closed }
+        return peer.dnsNames
+      }.get()
+    }
+  }
+
   /// Nil if the host answers.
   func problem(on loop: any EventLoop) async -> String? {
     do {
       try await withTimeout(Self.timeout, on: loop, cancels: false) {
-        let connection: Connection = try await Connection.connect(
-          host: host, port: port, on: loop, timeout: Self.timeout, tls: tls
-        ) { _ in Hangup() }.get()
+        let connection: Connection = try await connect(on: loop)
         // A port forwarder accepts a connection even if nothing is behind it, and then closes it.
         await pauseUnlessCancelled(for: .milliseconds(250))
         try await loop.submit {
@@ -57,5 +68,10 @@ struct AddressProbe: Sendable {
       }
       return nil
     } catch { return ErrorText.describe(error) }
+  }
+
+  private func connect(on loop: any EventLoop) async throws -> Connection {
+    try await Connection.connect(host: host, port: port, on: loop, timeout: Self.timeout, tls: tls) { _ in Hangup() }
+      .get()
   }
 }

@@ -14,7 +14,10 @@ extension Topology {
     for index in regions.indices { (local.regions[index].linkURL, local.regions[index].listener) = (nil, nil) }
     local.witness?.linkURL = nil
     local.witness?.listener = nil
-    for index in namespaces.indices { local.namespaces[index].shareCredentials = nil }
+    for index in namespaces.indices {
+      local.namespaces[index].shareCredentials = nil
+      local.namespaces[index].address = nil
+    }
     return local
   }
 
@@ -94,6 +97,7 @@ extension Topology {
     (wanted.syncsPolicies, wanted.sharesCredentials) = (namespace.syncPolicies, namespace.shareCredentials)
     (wanted.relays, wanted.elections) = (namespace.relay, elections(of: namespace, naming: cluster))
     wanted.messageIDs = namespace.messageIDSetup(naming: cluster)
+    wanted.address = namespace.address
     wanted.relay = relayTopology(of: namespace).map { relay in
       RelayTopology(links: Dictionary(relay.links.map { (cluster($0), $1.map(cluster).sorted()) }) { one, _ in one })
     }

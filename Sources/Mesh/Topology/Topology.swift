@@ -110,6 +110,8 @@ public struct Topology: Sendable, Equatable {
     public var autoFailover: AutoFailover?
     /// Nil keeps the stored choice.
     var messageIDs: MessageIDChoice?
+    /// Nil keeps the stored shared address.
+    var address: SharedAddressChoice?
     /// Whether the regions accept each other's application credentials; nil leaves the setting as it is.
     var shareCredentials: Bool?
     /// Whether the file has the key `deduplication`.

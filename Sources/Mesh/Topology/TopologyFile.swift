@@ -294,7 +294,7 @@ public struct TopologyFile {
       allowed: [
         "regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize", "syncPolicies",
         "replicateSubscriptions", "replicationQuorum", "relay", "replicationBacklogLimit", "autoFailover",
-        "messageIds", "shareCredentials", "overrides",
+        "messageIds", "address", "shareCredentials", "overrides",
       ] + SettingSection.allCases.map(\.rawValue))
     var deduplication = false
     if let flag = values["deduplication"] {
@@ -341,8 +341,19 @@ public struct TopologyFile {
     }
     if let node = values["autoFailover"] { namespace.autoFailover = try autoFailover(node, of: namespace, topology) }
     if let node = values["messageIds"] { namespace.messageIDs = try messageIDs(node, of: namespace) }
+    if let node = values["address"] { namespace.address = try sharedAddress(node, of: namespace) }
     if isForApply { try checkLinks(of: namespace, node, topology) }
     return namespace
+  }
+
+  private func sharedAddress(_ node: YAMLNode, of namespace: Topology.Namespace) throws -> SharedAddressChoice {
+    guard let text = node.string else { throw nodes.fail(node, "`address` must be HOST:PORT or off") }
+    let choice: SharedAddressChoice
+    do { choice = try SharedAddressChoice(text) } catch { throw nodes.fail(node, "\(error)") }
+    guard choice == .off || Set(namespace.regions).count > 1 else {
+      throw nodes.fail(node, "`address` needs a namespace with at least two regions")
+    }
+    return choice
   }
 
   private func messageIDs(_ node: YAMLNode, of namespace: Topology.Namespace) throws -> MessageIDChoice? {

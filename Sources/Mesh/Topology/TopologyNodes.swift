@@ -11,7 +11,7 @@ struct TopologyNodes {
   private static let keysWithoutBlank: Set<String> = [
     "authentication", "sendTo", "replicationQuorum", "replicationBacklogLimit", "size", "age", "autoFailover",
     "observe", "witness", "context", "replicationBandwidth", "enforcedResidencyDeny", "subscriptionGrants",
-    "topicGrants", "topicPolicies", "globalTopicPolicies", "messageIds",
+    "topicGrants", "topicPolicies", "globalTopicPolicies", "messageIds", "address",
   ]
 
   let file: String

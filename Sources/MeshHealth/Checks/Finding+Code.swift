@@ -17,6 +17,7 @@ extension Finding {
     /// A region has collected messages after newer ones.
     case order
     case messageIDs = "messageIds"
+    case sharedAddress
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic

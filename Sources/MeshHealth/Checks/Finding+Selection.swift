@@ -13,7 +13,7 @@ extension [Finding] {
       .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
       .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs, .doubt, .discards,
-      .order)
+      .order, .sharedAddress)
     return counted.map(\.severity.verdict).max() ?? .ok
   }
 

@@ -22,6 +22,7 @@ extension Finding {
     all += LoadChecks(lag: facts.lag).findings
     all += StalledTopicChecks(lag: facts.lag).findings
     all += facts.lag.autoFailover.flatMap(\.findings)
+    all += facts.lag.addressProblems.map(\.finding)
     all += facts.lag.copies.flatMap(\.findings)
     all += facts.statuses.flatMap { status in (status.stuckProducers ?? []).map { $0.finding(in: status.region) } }
     all += facts.lag.backups.map(\.finding)

@@ -69,6 +69,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .diskSpace: "disk space"
     case .doubt, .discards, .order: "copy"
     case .messageIDs: "message IDs"
+    case .sharedAddress: "client address"
     case .epochs: "failover epochs"
     case .autoFailover: "automatic failover"
     case .stuckProducer: "stuck producer"

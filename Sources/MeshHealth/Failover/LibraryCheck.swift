@@ -10,15 +10,19 @@ struct LibraryCheck {
   var findings: [Finding] {
     let (to, state): (String, FailoverState?) = (readiness.to, readiness.target?.survey.states[readiness.to])
     let lacksRouting: Bool = state != nil && state?.routesProxiedClients != true
-    let command: String = "meridian failover client-config \(readiness.namespace) --address HOST:PORT"
-    // A broker cannot see the load balancer that a client came through, so only an operator can decide.
+    let settings: String = "meridian failover client-config \(readiness.namespace)"
+    let active: String = readiness.target?.survey.home.region ?? to
+    let command: String =
+      state?.sharedAddress == nil
+      ? "meridian failover run \(readiness.namespace) --to \(active) --address HOST:PORT" : settings
+    // The clients of the shared address are not listed. A broker cannot see any other load balancer, so an operator decides.
     let all: [Finding?] = [
       readiness.finding(
         readiness.isUnattended ? .warning : .critical, .clientLibrary,
         "these clients cannot follow to the proxies of \(to)",
         items: clients { $0.isProxied && $1.needsRoutingProxy && lacksRouting },
         remedy: "Upgrade the brokers and proxies of \(to), and set its publicServiceUrls. "
-          + "Or give the clients one address, and add --ignore-problems: \(command)"),
+          + "Or give the clients one address, and add --ignore-problems: \(settings) --address HOST:PORT"),
       readiness.finding(
         .warning, .clientLibrary, "these clients use a proxy, and may return to it instead of following to \(to)",
         items: clients { $0.isProxied && $1.proxyChoice == .unknown },

@@ -23,6 +23,7 @@ public struct LagDocument: Encodable, Sendable {
   let withheld: [WithheldNotice]?
   let epochShortages: [EpochShortage]?
   let renumberings: [Renumbering]?
+  let addressProblems: [AddressProblem]?
   let copies: [CopyHealth]?
   let audits: [LinkAudit]?
   let autoFailover: [AutoFailoverHealth]?
@@ -47,6 +48,7 @@ public struct LagDocument: Encodable, Sendable {
     epochShortages = lag.epochShortages.isEmpty ? nil : lag.epochShortages
     (copies, audits) = (lag.copies.isEmpty ? nil : lag.copies, lag.audits.isEmpty ? nil : lag.audits)
     renumberings = lag.renumberings.isEmpty ? nil : lag.renumberings
+    addressProblems = lag.addressProblems.isEmpty ? nil : lag.addressProblems
     autoFailover = lag.autoFailover.isEmpty ? nil : lag.autoFailover
     withheld = lag.withheld.isEmpty ? nil : lag.withheld
     blockedRelays = lag.blockedRelays.isEmpty ? nil : lag.blockedRelays

@@ -75,13 +75,14 @@ public struct LagScreen: Sendable {
       lag.losslessTakeover, findings.copies.first?.headline,
       findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
       findings.stalledTopics.first?.headline, findings.canaryHeadline, findings.headline(of: .backup),
-      findings.headline(of: .messageIDs), sentences.headline, subscriptions?.headline,
+      findings.headline(of: .messageIDs), findings.headline(of: .sharedAddress), sentences.headline,
+      subscriptions?.headline,
     ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
     let notices: [String] = (subscriptions?.notices ?? []) + sentences.notices
     let sections: [[String]] = [
       wrap(headline) + escaped(sentences.summary), escaped(sentences.copies), escaped(sentences.autoFailover),
-      escaped(sentences.clients),
+      escaped(sentences.addresses), escaped(sentences.clients),
       escaped(sentences.stalledTopics), escaped(sentences.pauses),
       escaped(sentences.canaries),
       escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
@@ -113,6 +114,7 @@ public struct LagScreen: Sendable {
     if let limitHeadline { parts.append(limitHeadline) }
     if let backup = findings.headline(of: .backup) { parts.append(backup) }
     if let renumbering = findings.headline(of: .messageIDs) { parts.append(renumbering) }
+    if let address = findings.headline(of: .sharedAddress) { parts.append(address) }
     if let subscriptions { parts.append(subscriptions.headline) }
     if let takeover = lag.losslessTakeover { parts.insert(takeover, at: 0) }
     return ([verdict.name] + parts).joined(separator: "  ").printable

@@ -95,6 +95,8 @@ struct LagSentences {
 
   var messageIDs: [String] { limited(findings.with(.messageIDs)) { ["MESSAGE IDS: \($0.sentences)"] } }
 
+  var addresses: [String] { limited(findings.with(.sharedAddress)) { ["ADDRESS: \($0.sentences)"] } }
+
   var epochs: [String] { limited(findings.with(.epochs)) { ["EPOCHS: \($0.sentences)"] } }
 
   var load: [String] {

@@ -112,6 +112,7 @@ public struct MeshLag: Sendable, Equatable {
   var routes: [Route] = []
   var epochShortages: [EpochShortage] = []
   var renumberings: [Renumbering] = []
+  var addressProblems: [AddressProblem] = []
   var copies: [CopyHealth] = []
   var audits: [LinkAudit] = []
   var autoFailover: [AutoFailoverHealth] = []
@@ -161,6 +162,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.audits = audits.filter { $0.from == link.from && $0.to == link.to }
       copy.backups = []
       copy.renumberings = []
+      copy.addressProblems = []
       copy.notices = notices.filter { $0.region == link.to }
       copy.silentSources = silentSources.filter { $0.from == link.from && $0.to == link.to }
     }
@@ -169,6 +171,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.namespaces.removeAll { $0.lag.namespace != namespace }
       copy.routes.removeAll { $0.namespace != namespace }
       copy.renumberings.removeAll { $0.namespace != namespace }
+      copy.addressProblems.removeAll { !$0.namespaces.contains(namespace) }
       copy.copies.removeAll { $0.namespace.description != namespace }
       copy.epochShortages.removeAll { $0.namespace != namespace }
       copy.autoFailover.removeAll { $0.namespace != namespace }

@@ -50,6 +50,7 @@ package struct MeshSummary {
       findings.canaryHeadline,
       sentences.blockedRelays.first, findings.with(.gap).atLeast(.notice).worstFirst.first?.text,
       findings.headline(of: .backup), sentences.certificates.first, findings.headline(of: .messageIDs),
+      findings.headline(of: .sharedAddress),
     ]
     return kinds.compactMap { $0 }
   }

@@ -167,6 +167,7 @@ package struct MeshView: Sendable {
     lag.withheld = withheldNotices
     (lag.copies, lag.audits) = (currentStatuses.flatMap(CopyHealth.all), currentStatuses.flatMap(LinkAudit.all))
     lag.renumberings = Renumbering.all(in: currentStatuses)
+    lag.addressProblems = AddressChecks(currentStatuses).problems
     lag.epochShortages = EpochShortage.all(in: currentStatuses)
     lag.autoFailover = AutoFailoverHealth.all(in: currentStatuses)
     lag.blockedRelays = blockedRelays

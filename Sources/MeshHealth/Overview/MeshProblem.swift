@@ -29,6 +29,7 @@ struct MeshProblem: Encodable {
     case .backup where finding.severity > .notice: "BACKUP: \(finding.sentences)"
     case .doubt, .discards, .order: "COPY: \(finding.sentences)"
     case .messageIDs: "MESSAGE IDS: \(finding.sentences)"
+    case .sharedAddress: "ADDRESS: \(finding.sentences)"
     case .backlogLimit: "BACKLOG LIMIT: \(finding.text)."
     case .bottleneck, .diskSpace: "In \(finding.subject.link), \(finding.sentences)"
     case .epochs, .autoFailover, .lagTarget: finding.sentences

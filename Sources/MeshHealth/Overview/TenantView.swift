@@ -38,6 +38,7 @@ struct TenantView {
     lag.notices = all.notices.filter { shows($0.namespace) }
     lag.copies = all.copies.filter { shows($0.namespace.description) }
     lag.renumberings = all.renumberings.filter { shows($0.namespace) }
+    lag.addressProblems = all.addressProblems.filter { $0.namespaces.allSatisfy { shows($0) } }
     lag.epochShortages = all.epochShortages.filter { shows($0.namespace) }
     lag.autoFailover = all.autoFailover.filter { shows($0.namespace) && $0.voters.contains(region) }
     lag.withheld = all.withheld.filter { shows($0.namespace) }

@@ -46,6 +46,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var load: RegionLoad?
   /// The worst first. Nil if the region backs up no namespace.
   package var backups: [BackupReport]?
+  /// Nil unless the region has a public address, or a namespace has a shared one.
+  package var publicHosts: [PublicHost]?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.
@@ -211,6 +213,7 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var relay: RelayPosition?
   /// Nil if the namespace has never failed over.
   package var active: Activation?
+  package var sharedAddress: SharedAddress?
   /// Why this region could not keep shared message IDs through a failover; nil if it could, or if they are local.
   package var renumbering: RenumberingReason?
   /// Nil if a broker has not counted them.

@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Failover
 import MeshHealth
 
 /// Makes regions match a mesh file. Each plan starts from what the regions have, so an interrupted run can be repeated.
@@ -24,6 +25,18 @@ package struct ApplyOperation: MeshOperation {
     var (regions, failures): ([String: RegionSnapshot], [String: String]) = ([:], members.failures)
     for (client, result) in zip(members.clients, results) {
       do { regions[client.name] = try result.get() } catch { failures[client.name] = "\(error)" }
+    }
+    let needsAddresses: Bool = spec.namespaces.contains { wanted in
+      wanted.address?.address != nil || regions.values.contains { $0.namespaces[wanted.name]?.sharedAddress != nil }
+    }
+    for client in members.clients where needsAddresses && regions[client.name]?.isWitness == false {
+      do {
+        let inventory: AddressInventory = try await client.addressInventory()
+        regions[client.name]?.addresses = inventory
+      } catch {
+        regions[client.name] = nil
+        failures[client.name] = "\(error)"
+      }
     }
     var plan: ApplyPlan = ApplyPlan(prunes: prunes && failures.isEmpty, purpose: purpose)
     plan.unreachable = failures.sorted { $0.key < $1.key }.map(\.value)

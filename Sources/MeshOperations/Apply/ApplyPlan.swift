@@ -27,7 +27,10 @@ package struct ApplyPlan: OperationPlan {
     /// A quorum holds producers until the links are up.
     case awaitLinks, quorums
     case leaveNamespaces, narrowReplication, narrowRelays, narrowAllowed, narrowTenants, leaveRegions
-    case liftLastDenials, elections
+    case liftLastDenials
+    /// Before an activation, which would otherwise send the load balancer's clients to a region's own address.
+    case sharedAddresses
+    case elections
     /// Late, so that an unavailable object store delays no other policy.
     case backups
     /// A longer retention applies before the protected data could be trimmed.
@@ -63,6 +66,7 @@ package struct ApplyPlan: OperationPlan {
     case awaitLinks(NamespaceName, Set<RegionJoiner.Direction>)
     /// `meridian leave`, with the regions that each region separates from; without a namespace, entirely.
     case leave(NamespaceName?, [String: [String]])
+    case sharedAddress(NamespaceName, regions: [String], SharedAddressChoice)
     case elections(NamespaceName, regions: [String], ElectionSetup)
     case messageIDs(NamespaceName, regions: [String], MessageIDSetup)
   }

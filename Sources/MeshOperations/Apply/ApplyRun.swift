@@ -68,6 +68,9 @@ struct ApplyRun {
         reading: regions, others: { others[$0] ?? [] }, namespaces: namespace.map { [$0] } ?? [], countsBacklogs: false)
       try await regions.apply(leave.changes) { _ in }
       for note in leave.notes { progress(.note(note)) }
+    case .sharedAddress(let namespace, let regions, let choice):
+      let clients: [RegionClient] = try regions.map(members.client)
+      try await clients.store(choice, of: namespace)
     case .messageIDs(let namespace, let regions, let setup):
       for line in try await setup.apply(to: namespace, in: members.regionSet(regions)) {
         progress(.note("\(namespace): \(line)"))

@@ -45,6 +45,7 @@ struct MeshDiff {
       plan.scope = .namespace(namespace.name)
       try ReplicationDiff(namespace, mesh: self).addSteps(to: &plan)
       try SettingsDiff(namespace, mesh: self).addSteps(to: &plan)
+      SharedAddressDiff(namespace, mesh: self).addSteps(to: &plan)
       ElectionDiff(namespace, mesh: self).addSteps(to: &plan)
       MessageIDDiff(namespace, mesh: self).addSteps(to: &plan)
     }

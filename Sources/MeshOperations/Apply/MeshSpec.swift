@@ -63,6 +63,7 @@ package struct MeshSpec: Sendable {
     package var relay: RelayTopology?
     package var elections: ElectionSetup?
     package var messageIDs: MessageIDSetup?
+    package var address: SharedAddressChoice?
 
     package init(_ name: NamespaceName) { self.name = name }
 

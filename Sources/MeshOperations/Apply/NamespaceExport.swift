@@ -71,6 +71,10 @@ struct NamespaceExport {
       lines.append("shareCredentials: true")
     }
     if copies.count > 1, copies.compactMap(\.home).max()?.messageIDs == .shared { lines.append("messageIds: shared") }
+    // The file has no place for a region's own value, and health reports regions that disagree.
+    if copies.count > 1, Set(copies.map(\.sharedAddress)).count == 1, let address = copies.first?.sharedAddress {
+      lines.append("address: \(FlowText.of(address.description))")
+    }
     guard let policy = holders.compactMap({ $0.vote(on: name) }).first(where: { !$0.isDisabled })?.policy else {
       return lines
     }

@@ -11,6 +11,7 @@ struct RegionSnapshot: Sendable {
     var policies: NamespacePolicies
     var sync: PolicySyncReport?
     var home: NamespaceHome?
+    var sharedAddress: SharedAddress?
     /// By issuing region.
     var issuers: [String: SharedIssuer] = [:]
     var enforcedDeny: [String] = []
@@ -43,6 +44,8 @@ struct RegionSnapshot: Sendable {
   var votes: [String: AutoFailoverState] = [:]
   /// The enforced residency rules of whole tenants.
   var enforcedDeny: [String: [String]] = [:]
+  /// Nil unless a plan may store a shared address.
+  var addresses: AddressInventory?
   /// Why namespaces that it lists could not be read.
   var unreadable: [NamespaceName: String] = [:]
 
@@ -123,7 +126,7 @@ extension RegionSnapshot {
     guard isDetailed else { return namespace }
     namespace.sync = try await region.policySync(of: name)
     let failover: FailoverState? = try await region.find(AdminPath.failover(name))
-    namespace.home = failover?.home
+    (namespace.home, namespace.sharedAddress) = (failover?.home, failover?.sharedAddress)
     namespace.issuers = try await region.sharedIssuers(of: name)
     return namespace
   }

@@ -18,6 +18,8 @@ package struct AutoFailoverOperation: MeshOperation {
     package var failsBack: Bool = false
     /// Nil keeps the stored choice.
     package var messageIDs: MessageIDChoice?
+    /// Nil keeps the stored address.
+    package var sharedAddress: SharedAddressChoice?
     /// The policies to turn on where they are unset.
     package var policies: [AutoFailoverPolicy] = [.replicateSubscriptions, .relay]
 
@@ -64,6 +66,9 @@ package struct AutoFailoverOperation: MeshOperation {
     let status: AutoFailoverStatus = await voters.status()
     var course: AutoFailoverCourse = .enabling(settings, of: namespace, survey, policies: policies, status)
     course.choose(settings.messageIDs, active: settings.active, survey)
+    let addressing: SharedAddressPlan = try await SharedAddressPlan(
+      settings.sharedAddress, of: namespace, survey, in: mesh)
+    course.include(addressing.findings, refusal: addressing.refusal)
     for target in course.targetsToCheck {
       var move: FailoverOperation = FailoverOperation(namespace, to: target, in: mesh)
       move.acceptsExemptions = true
@@ -72,7 +77,7 @@ package struct AutoFailoverOperation: MeshOperation {
       let showsIDs: Bool = target == settings.active && settings.messageIDs == nil
       let remaining: [Finding] = failover.findings.filter { showsIDs || $0.code != .messageIDs }.filter {
         !course.replicatesSubscriptions || $0.code != .unreplicatedSubscription || $0.severity == .notice
-      }
+      }.filter { $0.code != .sharedAddress }
       // Clients move only to the active region now. For a standby, this is a notice in health too.
       let rated: [Finding] = remaining.map {
         $0.code == .refusedCredentials && target != settings.active ? $0.rated(.notice) : $0
@@ -82,7 +87,7 @@ package struct AutoFailoverOperation: MeshOperation {
         course.compareAddresses(of: target, own: own, planned: failover.address)
       }
     }
-    return AutoFailoverPlan(namespace, course, voters: voters, mesh: mesh)
+    return AutoFailoverPlan(namespace, course, voters: voters, mesh: mesh, addressing: addressing)
   }
 
   /// Enabling returns when the active region has its lease and a standby is eligible. Warnings do not stop it.
@@ -93,6 +98,8 @@ package struct AutoFailoverOperation: MeshOperation {
       throw MeshError(lines: plan.findings.filter { $0.severity == .critical }.flatMap(\.lines))
     }
     let run: AutoFailoverRun = AutoFailoverRun(voters: plan.voters, stepTimeout: stepTimeout)
+    plan.addressing?.steps.forEach(progress)
+    try await plan.addressing?.run()
     for step in plan.course.steps {
       progress(step.text)
       switch step {

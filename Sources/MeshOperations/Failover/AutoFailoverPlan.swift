@@ -11,10 +11,15 @@ package struct AutoFailoverPlan: OperationPlan, Encodable {
   let course: AutoFailoverCourse
   let voters: AutoFailoverVoters
   let mesh: FailoverMesh
+  let addressing: SharedAddressPlan?
 
-  init(_ namespace: NamespaceName, _ course: AutoFailoverCourse, voters: AutoFailoverVoters, mesh: FailoverMesh) {
+  init(
+    _ namespace: NamespaceName, _ course: AutoFailoverCourse, voters: AutoFailoverVoters, mesh: FailoverMesh,
+    addressing: SharedAddressPlan? = nil
+  ) {
     (self.namespace, self.course, self.voters, self.mesh) = (namespace, course, voters, mesh)
-    (steps, findings) = (course.steps.map(\.text), course.findings.worstFirst)
+    self.addressing = addressing
+    (steps, findings) = ((addressing?.steps ?? []) + course.steps.map(\.text), course.findings.worstFirst)
   }
 
   package var hasProblems: Bool { course.hasProblems }

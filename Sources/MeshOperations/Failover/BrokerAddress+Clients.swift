@@ -13,6 +13,11 @@ extension FailoverState {
 extension BrokerAddress {
   var serviceURLs: [String] { [serviceURL, serviceURLTLS].filter { !$0.isEmpty } }
 
+  /// In canonical form.
+  var hosts: [String] {
+    urls.flatMap { PortProbe.endpoints(of: $0) }.map { HostPort(host: $0.host, port: $0.port).host }
+  }
+
   /// A cluster record can have internal names, so the addresses of the operator's context take precedence. Loopback
   /// addresses do not, because they may be tunnels that no client can use.
   func seen(from endpoint: RegionEndpoint) throws -> BrokerAddress {

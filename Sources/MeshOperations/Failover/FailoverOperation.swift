@@ -28,6 +28,8 @@ package struct FailoverOperation: MeshOperation {
   package var toleratesMissedHold: Bool = false
   /// Nil keeps the stored choice.
   package var messageIDs: MessageIDChoice?
+  /// Nil keeps the stored address.
+  package var sharedAddress: SharedAddressChoice?
   package var ignoresProblems: Bool = false
   /// Whether a subscription that was exempted from replication is only a notice.
   var acceptsExemptions: Bool = false
@@ -55,7 +57,7 @@ package struct FailoverOperation: MeshOperation {
     try await FailoverPlan(
       namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
       application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, messageIDs: messageIDs,
-      onWait: onPlanWait)
+      sharedAddress: sharedAddress, onWait: onPlanWait)
   }
 
   /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.
@@ -65,7 +67,7 @@ package struct FailoverOperation: MeshOperation {
     guard !isStrict else {
       return plan.findings.contains { $0.severity >= .warning && !(isIntended && $0.code == .messageIDs) }
     }
-    let codes: [Finding.Code] = [.clientAddress, .credentials, .application, .unchecked]
+    let codes: [Finding.Code] = [.clientAddress, .sharedAddress, .credentials, .application, .unchecked]
     return application != nil && plan.findings.contains { $0.severity >= .warning && codes.contains($0.code) }
   }
 
@@ -89,6 +91,8 @@ package struct FailoverOperation: MeshOperation {
     let obstacles: [String] = obstacles(to: plan)
     guard obstacles.isEmpty else { throw MeshError(lines: obstacles) }
     try await audit(plan, progress: progress)
+    if !plan.addressLines.isEmpty { progress(FailoverProgress(event: nil, lines: plan.addressLines)) }
+    try await plan.addressing.run()
     let coordinator: FailoverCoordinator = coordinator(of: plan, progress: progress)
     var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
     (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
@@ -109,6 +113,7 @@ package struct FailoverOperation: MeshOperation {
     }
     var result: FailoverResult = FailoverResult(plan.namespace, outcome)
     result.messageIDs = MessageIDReport(after: outcome, of: plan)
+    result.sharedAddress = plan.sharedAddress
     result.loss = try await plan.loss(after: outcome, in: mesh)
     if !outcome.missedSurvivors.isEmpty { result.missedSurvivors = outcome.missedSurvivors }
     (result.findings, result.clients) = (plan.findings, clients)

@@ -7,10 +7,15 @@ extension FailoverPlan: OperationPlan {
     .draining, .movingSubscriptions, .activating, .redirecting,
   ]
 
-  package var steps: [String] { Self.steps(events, to: to) }
+  package var steps: [String] { addressing.steps + Self.steps(events, to: to) }
 
   /// The steps as a run reports them.
-  package var progressLines: [String] { events.map(text) }
+  package var progressLines: [String] { addressLines + events.map(text) }
+
+  /// Whether the run changes the shared address, and nothing else.
+  package var changesOnlyAddress: Bool { addressing.action != nil && events.isEmpty }
+
+  var addressLines: [String] { addressing.action.map { ["\(namespace): \($0)"] } ?? [] }
 
   /// The active region takes all steps too if that starts or ends the sharing of message IDs.
   private var events: [FailoverCoordinator.Event] {
@@ -19,7 +24,10 @@ extension FailoverPlan: OperationPlan {
 
   package var clientLines: [String] {
     let urls = address.serviceURLs.joined(separator: " or ")
-    return ["Clients are sent to \(urls)"]
+    let routes: [String] =
+      sharedAddress.map { ["Clients of the shared address \($0) stay there", "Other clients are sent to \(urls)"] }
+      ?? ["Clients are sent to \(urls)"]
+    return routes
       + (needsCredentials ? ["  They keep their credentials and trusted CAs, which must work in \(to) too."] : [])
   }
 

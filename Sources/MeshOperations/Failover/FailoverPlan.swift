@@ -12,6 +12,7 @@ import Statistics
 package struct FailoverPlan: Encodable, Sendable {
   private enum CodingKeys: String, CodingKey {
     case namespace, to, home, address, unreachable, refusal, atRisk, findings, needsCredentials, checked, unchecked
+    case sharedAddress
     case messageIDs = "messageIds"
   }
 
@@ -20,6 +21,8 @@ package struct FailoverPlan: Encodable, Sendable {
   package let home: NamespaceHome
   /// Where clients are sent.
   package let address: BrokerAddress
+  /// The namespace's shared address after the run, as `host:port`.
+  package let sharedAddress: String?
   /// The regions that did not answer, with the reasons.
   package let unreachable: [String: String]
   /// Why the failover cannot start, whatever the findings are.
@@ -31,6 +34,7 @@ package struct FailoverPlan: Encodable, Sendable {
   package private(set) var checked: [String] = []
   package private(set) var unchecked: [PlanCheck] = []
   package let messageIDs: MessageIDReport
+  let addressing: SharedAddressPlan
 
   package var hasProblems: Bool { findings.contains { $0.severity == .critical } }
   var hasWarnings: Bool { findings.contains { $0.severity >= .warning } }
@@ -39,11 +43,13 @@ package struct FailoverPlan: Encodable, Sendable {
   /// - Parameters:
   ///   - serviceURLs: where clients reach the target, if the operator says so.
   ///   - choice: nil keeps the stored one.
+  ///   - addressChoice: nil keeps the stored shared address.
   ///   - patience: how long a region may make no progress with its unloaded topics. A forced failover does not wait.
   package init(
     _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String],
     application: ClientCredential? = nil, acceptsExemptions: Bool = false, patience: Duration = .seconds(30),
-    messageIDs choice: MessageIDChoice? = nil, onWait: (String) -> Void = { _ in }
+    messageIDs choice: MessageIDChoice? = nil, sharedAddress addressChoice: SharedAddressChoice? = nil,
+    onWait: (String) -> Void = { _ in }
   ) async throws {
     let survey = try await mesh.survey(of: namespace, around: target.name)
     guard let state = survey.states[target.name] else {
@@ -59,7 +65,10 @@ package struct FailoverPlan: Encodable, Sendable {
       .messageIDPlan(to: target.name, options, survey: survey)
     messageIDs = MessageIDReport(
       ids.outlook, choice: choice ?? survey.home.messageIDs, takesEpoch: ids.takesEpoch, of: namespace, in: target.name)
-    refusal = refusal ?? ids.refusal
+    let addressing: SharedAddressPlan = try await SharedAddressPlan(
+      addressChoice, of: namespace, survey, in: mesh, isForced: isForced, redirects: address)
+    (self.addressing, sharedAddress) = (addressing, addressing.address?.description)
+    refusal = refusal ?? ids.refusal ?? addressing.refusal
 
     let settings: [String: String] = try await target.client.settings()
     let tenant: TenantInfo = try await target.client.get(AdminPath.pulsar(["tenants", namespace.tenant]))
@@ -118,7 +127,7 @@ package struct FailoverPlan: Encodable, Sendable {
       await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
     let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection, changing: ids.changingPartitions)
       .findings
-    findings = (situation.findings + checks.flatMap(\.findings) + renumbering).worstFirst
+    findings = (situation.findings + checks.flatMap(\.findings) + renumbering + addressing.findings).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
   }
 

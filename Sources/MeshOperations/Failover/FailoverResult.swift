@@ -5,7 +5,7 @@ import MeshHealth
 /// What `run`, `cancel` or `release` did with one namespace.
 package struct FailoverResult: Encodable, Sendable {
   private enum CodingKeys: String, CodingKey {
-    case namespace, home, unconfirmed, uncollected, missedSurvivors, error, loss, clients, findings
+    case namespace, home, unconfirmed, uncollected, missedSurvivors, error, loss, clients, findings, sharedAddress
     case messageIDs = "messageIds"
   }
 
@@ -22,6 +22,7 @@ package struct FailoverResult: Encodable, Sendable {
   package internal(set) var loss: [FailoverRisk]?
   package internal(set) var clients: MovedClients?
   package internal(set) var messageIDs: MessageIDReport?
+  var sharedAddress: String?
   var findings: [Finding]?
 
   init(_ namespace: NamespaceName, _ outcome: FailoverCoordinator.Outcome) {
@@ -34,6 +35,7 @@ package struct FailoverResult: Encodable, Sendable {
   package var lines: [String] {
     guard let home else { return [] }
     var lines: [String] = ["\(namespace): \(home.statusText)"]
+    if let sharedAddress { lines.append("Shared address: \(sharedAddress)") }
     for (region, reason) in (unconfirmed ?? [:]).sorted(by: { $0.key < $1.key }) {
       lines.append("\(region) has not confirmed this, and treats clients as before until it hears of it: \(reason)")
     }

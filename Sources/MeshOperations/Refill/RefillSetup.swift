@@ -145,6 +145,12 @@ package struct RefillSetup: Sendable {
         "failover state: \(state.home.summary)", "POST", AdminPath.failover(namespace, "decide"),
         FailoverDecision(state.home, basedOn: state.home))
     }
+    if let address = state.sharedAddress {
+      var (changes, notes): ([RegionChange], [String]) = ([], [])
+      try await target.adopt(address, of: namespace, changes: &changes, notes: &notes)
+      namespaceChanges += changes
+      warnings += notes
+    }
     try await planTopicPolicies(of: source, shared, destinations: policies.replicationClusters) { _ in true }
     // Without values: the copies have no stamps, so any later change in another region wins.
     let synced: [String] = shared.regions.filter(known.contains)

@@ -122,10 +122,26 @@ package struct EnableOperation: MeshOperation {
       changes += sharing.changes
       notes += sharing.notes
     }
+    try await shareAddress(among: regions.filter { !unsynced.contains($0.name) }, changes: &changes, notes: &notes)
     notes += try await voidOutputNotes(known: reports.first?.region)
     return Plan(
       source: source, differences: comparison.differences, join: join, changes: changes, relay: relay,
       findings: notes.map { Finding(.operation, .notice, $0) })
+  }
+
+  /// Regions that have different addresses are left to `meridian failover run`.
+  private func shareAddress(among members: [RegionClient], changes: inout [RegionChange], notes: inout [String])
+    async throws
+  {
+    var stored: [String: SharedAddress] = [:]
+    for region in members {
+      let state: FailoverState? = try await region.find(AdminPath.failover(namespace))
+      stored[region.name] = state?.sharedAddress
+    }
+    guard let address = stored.values.first, Set(stored.values).count == 1 else { return }
+    for region in members where stored[region.name] == nil {
+      try await region.adopt(address, of: namespace, changes: &changes, notes: &notes)
+    }
   }
 
   /// Each origin sends a new region what it has committed itself. Only a refill asks for the active region's verdicts.

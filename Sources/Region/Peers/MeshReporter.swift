@@ -2,6 +2,7 @@ import Broker
 import Catalog
 import EventLoops
 import Failover
+import FailoverService
 import GeoReplication
 import MeshHealth
 import Statistics
@@ -32,6 +33,7 @@ package final class MeshReporter: MeshReporting {
   private let store: ReportStore
   private let survey: TopicSurvey
   private let namespaces: NamespaceStates
+  private let certificates: CertificateNameWatch
   private let exchange: ReportExchange
   private let book: NIOLockedValueBox<ReportBook>
   private let unreachable: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
@@ -45,6 +47,7 @@ package final class MeshReporter: MeshReporting {
     arrivals = ArrivalWatch(of: broker)
     load = LoadWatch(of: broker)
     namespaces = NamespaceStates(of: broker)
+    certificates = CertificateNameWatch(of: broker)
     book = NIOLockedValueBox(ReportBook(region: replication.region))
     exchange = ReportExchange(of: broker, book: book, logger: logger)
   }
@@ -60,6 +63,7 @@ package final class MeshReporter: MeshReporting {
         await self.arrivals.save()
       },
       repeating(every: LoadWatch.interval, on: group) { self.load.sample() },
+      repeating(every: CertificateNameWatch.interval, on: group) { await self.certificates.refresh(on: group.any()) },
       repeating(every: .milliseconds(500), on: group) { await self.survey.catchUp() },
       repeating(every: Self.reloadInterval, on: group) { if self.broker.ownership != nil { await self.reload() } },
     ]
@@ -208,6 +212,7 @@ package final class MeshReporter: MeshReporting {
     status.removeInboundGaps(reportedBy: own.book.statuses.filter(\.isFresh).map(\.status))
     status.markAcceptedGaps(others: own.book.statuses.map(\.status))
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
+    status.publicHosts = certificates.publicHosts(serving: status.namespaces.compactMap(\.sharedAddress))
     status.copies = namespaces.copies
     status.copyChecks = ([own] + parts).compactMap(\.copyChecks).first { !$0.isEmpty }
     status.restoring = namespaces.restoring

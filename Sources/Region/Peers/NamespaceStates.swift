@@ -90,6 +90,7 @@ final class NamespaceStates: Sendable {
     state.destinations = broker.policies.replicationPlan(in: name)?.remoteClusters.sorted() ?? []
     state.relay = broker.policies.replicationPlan(in: name)?.relay.map { RelayPosition(of: local, in: $0) }
     state.active = policies.home.map(NamespaceState.Activation.init)
+    state.sharedAddress = policies.sharedAddress
     state.hasRetention = broker.resolver.hasRetention(name)
     state.epochsLeft = policies.home?.epochsLeft
     if let home = policies.home, home.messageIDs == .shared {
