@@ -2,7 +2,7 @@ import PulsarWire
 
 /// A client library, framework or load balancer, with the settings that let it follow a failover.
 package enum ClientLanguage: String, CaseIterable, Sendable {
-  case java, python, go, node, rust, spring, flink, haproxy
+  case java, python, go, node, rust, spring, flink, spark, haproxy
 
   package var title: String {
     switch self {
@@ -13,6 +13,7 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
     case .rust: "Rust"
     case .spring: "Spring Boot"
     case .flink: "Flink"
+    case .spark: "Spark"
     case .haproxy: "HAProxy"
     }
   }
@@ -27,13 +28,14 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
     case .python, .node: .cPlusPlus
     case .go: .go
     case .rust: .rust
-    case .flink, .haproxy: nil
+    case .flink, .spark, .haproxy: nil
     }
   }
 
   /// Nil if it needs one address, and `settings` has none.
   func source(_ settings: ClientSettings) -> String? {
-    guard let url = needsOneAddress ? settings.balancer?.url : settings.urlOfAllRegions else { return nil }
+    let own: String? = needsOneAddress ? settings.balancer?.service.url : settings.urlOfAllRegions
+    guard let url = settings.sharedURL ?? own else { return nil }
     let lines: [String?]? =
       switch self {
       case .java: settings.java
@@ -43,7 +45,8 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
       case .rust: settings.rust(at: url)
       case .spring: settings.spring
       case .flink: settings.flink(at: url)
-      case .haproxy: settings.balancer.map { settings.haproxy(at: $0.address) }
+      case .spark: settings.spark(at: url)
+      case .haproxy: settings.haproxy
       }
     return lines?.compactMap { $0 }.joined(separator: "\n")
   }

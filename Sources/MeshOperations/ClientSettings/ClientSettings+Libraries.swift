@@ -4,16 +4,32 @@ extension ClientSettings {
   private var tokenPath: String? { token.map { SourceText.quoted($0.path) } }
 
   var java: [String?] {
-    let provider = JavaRegionWatch(self)
-    let imports: [String] =
-      provider.imports + ["java.util.concurrent.TimeUnit", "org.apache.pulsar.client.api.*"]
-      + (token == nil ? [] : ["java.nio.file.Path"])
+    let start: [String?] = [
+      "// Statements for a method that has a String topic. They need these imports:", javaImports,
+    ]
+    let producer: [String?] = [
+      "Producer<byte[]> producer = client.newProducer().topic(topic)",
+      "    .sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();",
+    ]
+    return start + javaClient + producer
+  }
+
+  private var javaWatch: JavaRegionWatch? { sharedURL == nil ? JavaRegionWatch(self) : nil }
+
+  var javaImports: String {
+    var imports: [String] = ["java.util.concurrent.TimeUnit", "org.apache.pulsar.client.api.*"]
+    imports += javaWatch?.imports ?? []
+    if token != nil { imports.append("java.nio.file.Path") }
+    return imports.sorted().map { "// import \($0);" }.joined(separator: "\n")
+  }
+
+  var javaClient: [String?] {
+    let service: String =
+      sharedURL.map { "serviceUrl(\(SourceText.quoted($0)))" } ?? "serviceUrlProvider(new ActiveRegion())"
     return [
-      "// Statements for a method that has a String topic. They need these imports:",
-      imports.sorted().map { "// import \($0);" }.joined(separator: "\n"),
-      provider.source,
+      javaWatch?.source,
       "PulsarClient client = PulsarClient.builder()",
-      "    .serviceUrlProvider(new ActiveRegion())",
+      "    .\(service)",
       trust.map { "    .tlsTrustCertsFilePath(\($0))\n    .enableTlsHostnameVerification(true)" },
       tokenPath.map {
         "    .authentication(\"\(Self.javaTokenPlugin)\",\n        Path.of(\($0)).toUri().toString())"
@@ -22,8 +38,6 @@ extension ClientSettings {
       "    .maxBackoffInterval(\(timeouts.maxBackoffSeconds), TimeUnit.SECONDS)",
       "    .keepAliveInterval(\(timeouts.keepAliveSeconds), TimeUnit.SECONDS)",
       "    .build();",
-      "Producer<byte[]> producer = client.newProducer().topic(topic)",
-      "    .sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();",
     ]
   }
 
@@ -33,18 +47,30 @@ extension ClientSettings {
     let authentication: String? = tokenPath.map {
       "pulsar.AuthenticationToken(lambda: Path(\($0)).read_text().strip())"
     }
-    let provider: String? = watch?.source(url: url, trust: trust ?? "None", authentication: authentication ?? "None")
-    return [
-      token == nil ? nil : "from pathlib import Path",
-      "import pulsar",
-      provider,
-      "client = pulsar.Client(",
-      provider == nil ? "    \(url)," : "    ActiveRegion(),",
-      provider == nil ? trust.map { "    tls_trust_certs_file_path=\($0)," } : nil,
+    let common: [String?] = [
       trust == nil ? nil : "    tls_validate_hostname=True,",
-      provider == nil ? authentication.map { "    authentication=\($0)," } : nil,
-      "    connection_timeout_ms=\(timeouts.connectSeconds * 1000),",
+      "    connection_timeout_ms=\(timeouts.handshakeSeconds * 1000),",
       ")",
+    ]
+    let plain: [String?] = [
+      "    \(url),", trust.map { "    tls_trust_certs_file_path=\($0)," },
+      authentication.map { "    authentication=\($0)," },
+    ]
+    var lines: [String?] = [token == nil ? nil : "from pathlib import Path", "import pulsar"]
+    if let watch = pythonWatch {
+      lines.append(watch.source(url: url, trust: trust, authentication: authentication))
+      lines.append("client = pulsar.Client(\n    ActiveRegion(),")
+      lines += common
+      lines.append(
+        "# For readers and table views. When a provider moves a client, its readers skip or repeat messages.")
+      lines.append("reader_client = pulsar.Client(")
+      lines += plain + common
+    } else {
+      lines.append("client = pulsar.Client(")
+      lines += plain + common
+      lines.append("reader_client = client")
+    }
+    return lines + [
       "def create_producer(topic, **options):",
       "    return client.create_producer(topic, send_timeout_millis=0, block_if_queue_full=True, **options)",
       "if \"topic\" in dir():",
@@ -65,8 +91,8 @@ extension ClientSettings {
       "    URL: \(SourceText.quoted(url)),",
       trust.map { "    TLSTrustCertsFilePath: \($0),\n    TLSValidateHostname: true," },
       tokenPath.map { "    Authentication: pulsar.NewAuthenticationTokenFromFile(\($0))," },
-      "    ConnectionTimeout: \(timeouts.connectSeconds) * time.Second,",
-      timeouts == .manual ? nil : "    KeepAliveInterval: \(timeouts.keepAliveSeconds) * time.Second,",
+      "    ConnectionTimeout: \(timeouts.handshakeSeconds) * time.Second,",
+      isAutomatic ? "    KeepAliveInterval: \(timeouts.keepAliveSeconds) * time.Second," : nil,
       "})",
       "if err != nil {\n    return err\n}",
       "// With transactions, set SendTimeout to their timeout: Go resends a refused message until then.",
@@ -78,28 +104,47 @@ extension ClientSettings {
     [
       "// Statements for an async function.",
       "const Pulsar = require(\"pulsar-client\");",
-      token.map { "const token = require(\"fs\").readFileSync(\(SourceText.hexQuoted($0.path)), \"utf8\").trim();" },
+      token.map {
+        "const token = () => require(\"fs\").readFileSync(\(SourceText.hexQuoted($0.path)), \"utf8\").trim();"
+      },
       "const client = new Pulsar.Client({",
       "    serviceUrl: \(SourceText.hexQuoted(url)),",
       trustFile.map { "    tlsTrustCertsFilePath: \(SourceText.hexQuoted($0)),\n    tlsValidateHostname: true," },
       token == nil ? nil : "    authentication: new Pulsar.AuthenticationToken({ token }),",
-      "    connectionTimeoutMs: \(timeouts.connectSeconds * 1000),",
+      "    connectionTimeoutMs: \(timeouts.handshakeSeconds * 1000),",
       "});",
-      "// The library ignores a send timeout of 0.",
-      "const producer = await client.createProducer({ topic, sendTimeoutMs: \(Int32.max), blockIfQueueFull: true });",
+      "globalThis.keep = client; // A client that is garbage-collected closes its producers.",
+      "// The library ignores a send timeout of 0. Do not set blockIfQueueFull: it stops the event loop in a failover.",
+      "const producer = await client.createProducer({ topic, sendTimeoutMs: \(Int32.max), maxPendingMessages: 100000 });",
     ]
   }
 
   func rust(at url: String) -> [String?] {
     [
       "// For the crate pulsar. A send that is in flight at a failover can fail, so repeat it.",
-      token.map { "let token = std::fs::read_to_string(\(SourceText.hexQuoted($0.path)))?;" },
+      token.map { Self.rustToken(at: SourceText.hexQuoted($0.path)) },
       "let client = pulsar::Pulsar::builder(\(SourceText.hexQuoted(url)), pulsar::TokioExecutor)",
       trustFile.map { "    .with_certificate_chain_file(\(SourceText.hexQuoted($0)))?" },
-      token == nil
-        ? nil : "    .with_auth(pulsar::Authentication { name: \"token\".into(), data: token.trim().into() })",
+      token == nil ? nil : "    .with_auth_provider(Box::new(TokenFile))",
       "    .build().await?;",
       "let mut producer = client.producer().with_topic(topic).build().await?;",
     ]
+  }
+
+  private static func rustToken(at path: String) -> String {
+    """
+    // Reads the token for each connection. It needs the crate async-trait.
+    use pulsar::error::AuthenticationError;
+    struct TokenFile;
+    #[async_trait::async_trait]
+    impl pulsar::authentication::Authentication for TokenFile {
+        fn auth_method_name(&self) -> String { "token".into() }
+        async fn initialize(&mut self) -> std::result::Result<(), AuthenticationError> { Ok(()) }
+        async fn auth_data(&mut self) -> std::result::Result<Vec<u8>, AuthenticationError> {
+            let token = std::fs::read_to_string(\(path));
+            Ok(token.map_err(|error| AuthenticationError::Custom(error.to_string()))?.trim().into())
+        }
+    }
+    """
   }
 }

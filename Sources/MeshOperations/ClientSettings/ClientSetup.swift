@@ -26,7 +26,12 @@ package struct ClientSetup: Encodable, Sendable {
 
   package let namespace: String
   package let regions: [Region]
+  /// The shared address, or else a URL with all regions.
   package let serviceUrl: String
+  /// The stored address, as `host:port`.
+  package let sharedAddress: String?
+  /// The admin API at the shared address.
+  package let adminUrl: String?
   /// The URL of the load balancer; nil without one.
   package let balancerUrl: String?
   /// Nil if the clients do not use TLS.
@@ -42,90 +47,115 @@ package struct ClientSetup: Encodable, Sendable {
   package private(set) var warnings: [String] = []
 
   /// Writes the trust bundle, and tests it against each region.
-  /// - Parameter balancer: where clients will reach HAProxy, which need not run yet.
+  /// - Parameter balancer: where clients will reach HAProxy, which need not run yet. A stored address makes it unnecessary.
   package init(
     of namespace: NamespaceName, in mesh: FailoverMesh, trustFile: String, tokenFile: TokenFile, balancer: HostText?,
     group: any EventLoopGroup
   ) async throws {
+    let found: NamespaceRegions = try await NamespaceRegions(of: namespace, in: mesh)
+    var values: ClientSettings = ClientSettings(
+      namespace: namespace, hosts: found.hosts, activeRegion: found.survey.home.region)
+    values.balancer = try Self.balancer(of: found, given: balancer)
+    values.isAutomatic = found.isAutomatic
+    values.trustFile = found.usesTLS ? trustFile : nil
     self.namespace = namespace.description
-    let survey: FailoverSurvey = try await mesh.survey(of: namespace)
-    guard survey.unreachable.isEmpty else {
+    regions = found.regions
+    serviceUrl = values.sharedURL ?? values.urlOfAllRegions
+    sharedAddress = found.sharedAddress?.description
+    adminUrl = values.balancer?.admin?.url
+    balancerUrl = values.balancer?.service.url
+    self.trustFile = values.trustFile
+    java = values.timeouts.java
+    python = values.timeouts.python
+    notes = Self.notes(on: values)
+
+    var trusted: [RegionClient] = found.clients
+    if values.sharedURL == nil {
+      values.balanced = values.balancer.map { [$0] } ?? []
+    } else {
+      // One HAProxy checks the regions of all of them, with one trust file.
+      let all: [NamespaceRegions] = try await sharingNamespaces(with: found, in: mesh)
+      values.balanced = try all.compactMap { try $0.behindSharedAddress() }
+      for client in all.flatMap(\.clients) where !trusted.contains(where: { $0.name == client.name }) {
+        trusted.append(client)
+      }
+    }
+    if found.usesTLS { try await Self.writeBundle(of: trusted, to: trustFile) }
+    try await checkAddresses(of: found.hosts, group: group)
+    if try await checkCredentials(of: found.clients, namespace) { values.token = tokenFile }
+    if found.survey.home.region == nil {
+      warnings.append(
+        "All regions are active, so this URL spreads clients over them. Run first: meridian failover run \(namespace) --to REGION"
+      )
+    } else if !found.agreesOnSharedAddress, let active = found.survey.home.region {
+      warnings.append(
+        "The regions have different shared addresses. Run: meridian failover run \(namespace) --to \(active) --address "
+          + (sharedAddress ?? "off"))
+    }
+    for language in ClientLanguage.allCases { settings[language.rawValue] = language.source(values) }
+  }
+
+  private static func balancer(of found: NamespaceRegions, given: HostText?) throws -> BalancedNamespace? {
+    guard let stored = found.sharedAddress else {
+      return try given.map {
+        try BalancedNamespace(found.namespace, at: $0, before: found.activeHostsFirst, usesTLS: found.usesTLS)
+      }
+    }
+    if let given, !stored.hasHost(given.host) || (given.port ?? stored.port) != stored.port {
       throw MeshError(
-        lines: survey.unreachable.map { "region \($0) is unreachable: \($1)" }.sorted()
-          + ["Nothing was written, because the settings must cover every region."])
+        "namespace \(found.namespace) has the shared address \(stored), not \(given): omit --address, or change it with "
+          + "`meridian failover run --address`")
     }
-    let clients: [RegionClient] = mesh.clients(of: namespace)
-    guard clients.count > 1 else {
-      throw MeshError("namespace \(namespace) is not replicated to another Meridian region")
+    return try found.behindSharedAddress()
+  }
+
+  /// All namespaces with a shared address. Empty if one cannot be read, because a file without it would cut off its clients.
+  private mutating func sharingNamespaces(with found: NamespaceRegions, in mesh: FailoverMesh) async throws
+    -> [NamespaceRegions]
+  {
+    var all: [NamespaceRegions] = [found]
+    for name in try mesh.namespacesWithSharedAddress() where name != found.namespace {
+      do {
+        let other: NamespaceRegions = try await NamespaceRegions(of: name, in: mesh)
+        if try other.behindSharedAddress() != nil { all.append(other) }
+      } catch {
+        let reason: Substring = "\(error)".prefix { !$0.isNewline }
+        warnings.append("There is no file for HAProxy, because it must also serve \(name): \(reason)")
+        return []
+      }
     }
-    var addresses: [BrokerAddress] = []
-    for client in clients {
-      addresses.append(try await client.state(of: namespace).clientAddress(seenFrom: client.endpoint))
+    return all.sorted { $0.namespace.description < $1.namespace.description }
+  }
+
+  private static func notes(on values: ClientSettings) -> [String] {
+    guard values.sharedURL == nil else {
+      return ["Run HAProxy beside each application, or as a pair. Clients need no route to the regions' own addresses."]
     }
-    let usesTLS: Bool = addresses.allSatisfy { !$0.serviceURLTLS.isEmpty }
-    regions = zip(clients, addresses).map {
-      Region(name: $0.name, serviceUrl: usesTLS ? $1.serviceURLTLS : $1.serviceURL)
-    }
-    guard !regions.contains(where: \.serviceUrl.isEmpty) else {
-      throw MeshError(
-        "the regions have no scheme in common: all need a pulsar+ssl:// address, or all a pulsar:// address")
-    }
-    let hosts: [RegionHost] = try zip(clients, addresses).flatMap {
-      try RegionHost.all(of: $0.name, at: $1, usesTLS: usesTLS)
-    }
-    var values = ClientSettings(namespace: namespace, hosts: hosts, activeRegion: survey.home.region)
-    values.balancer = try balancer.map { try Self.endpoint(ofBalancer: $0, before: hosts, usesTLS: usesTLS) }
-    (serviceUrl, balancerUrl) = (values.urlOfAllRegions, values.balancer?.url)
-    self.trustFile = usesTLS ? trustFile : nil
-    let isAutomatic: Bool = survey.states.values.contains { $0.auto?.isDisabled == false }
-    let timeouts: ClientTimeouts = isAutomatic ? .automatic : .manual
-    (java, python) = (timeouts.java, timeouts.python)
-    let watch: PythonRegionWatch? =
-      isAutomatic ? PythonRegionWatch(of: namespace, at: addresses, usesTLS: usesTLS) : nil
-    if isAutomatic {
+    let address: String = values.balancer?.service.address.description ?? "HOST:PORT"
+    let store: String =
+      "meridian failover run \(values.namespace) --to \(values.activeRegion ?? "REGION") --address \(address)"
+    var notes: [String] = [
+      (values.balancer == nil
+        ? "Rust, Flink, Spark and Pulsar's connectors need one address for all regions. "
+        : "This address is not stored, so redirects bypass HAProxy, and its clients must also reach each region. ")
+        + "With a shared address, which needs TLS and a DNS name, no client needs a provider. To store it: \(store)"
+    ]
+    if values.isAutomatic {
       notes.append(
         "Python cannot set a keep-alive interval or a maximum backoff, so it needs up to a minute to notice dropped packets. "
-          + (watch == nil
+          + (values.pythonWatch == nil
             ? "Give every region an HTTP address to get settings that avoid this."
-            : "ActiveRegion avoids this if the application can reach the regions' HTTP ports."))
+            : "ActiveRegion avoids this, except for readers, if the application can reach the regions' HTTP ports."))
     }
     notes.append(
       "Java's ActiveRegion polls the regions' HTTP ports. If it cannot reach them, it only leaves a host that is down.")
-    notes.append(
-      balancer == nil
-        ? "Rust, Flink, Spark and Pulsar's connectors need one address for all regions. For their settings, add --address."
-        : "Redirects bypass HAProxy, so its clients must also be able to reach each region.")
-    if usesTLS {
-      try await Self.writeBundle(of: clients, to: trustFile)
+    if values.trustFile != nil {
       notes.append(
         "Java's ControlledClusterFailover ignores tlsTrustCertsFilePath. If you use it, import the CA certificate of the "
           + "region or witness that it polls into a trust store with keytool, and set javax.net.ssl.trustStore and "
           + "javax.net.ssl.trustStorePassword.")
     }
-    try await checkAddresses(of: hosts, group: group)
-    let needsToken: Bool = try await checkCredentials(of: clients, namespace)
-    if survey.home.region == nil {
-      warnings.append(
-        "All regions are active, so this URL spreads clients over them. Run first: meridian failover run \(namespace) --to REGION"
-      )
-    }
-    (values.trustFile, values.token) = (self.trustFile, needsToken ? tokenFile : nil)
-    (values.timeouts, values.watch) = (timeouts, watch)
-    for language in ClientLanguage.allCases { settings[language.rawValue] = language.source(values) }
-  }
-
-  static func endpoint(ofBalancer given: HostText, before hosts: [RegionHost], usesTLS: Bool) throws
-    -> RegionHost.Endpoint
-  {
-    let address = HostText(host: given.host, port: given.port ?? (usesTLS ? 6651 : 6650))
-    if let host = hosts.first(where: { $0.service.address == address }) {
-      throw MeshError("\(address) is the address of region \(host.region): expected the address of the load balancer")
-    }
-    if let host = hosts.first(where: { $0.web == nil }) {
-      throw MeshError(
-        "region \(host.region) has no HTTP address for HAProxy's health check: add one to its publicServiceUrls")
-    }
-    return RegionHost.Endpoint(scheme: usesTLS ? "pulsar+ssl" : "pulsar", address: address)
+    return notes
   }
 
   /// A region announces its next CA too. A proxy can have another CA, which only the operator's context shows.

@@ -8,8 +8,8 @@ struct JavaRegionWatch {
   init(_ settings: ClientSettings) { self.settings = settings }
 
   var imports: [String] {
-    ["java.io.*", "java.net.*"]
-      + (usesTLS ? ["java.security.KeyStore", "java.security.cert.CertificateFactory", "javax.net.ssl.*"] : [])
+    let tls: [String] = ["java.security.KeyStore", "java.security.cert.CertificateFactory", "javax.net.ssl.*"]
+    return ["java.io.*", "java.net.*"] + (usesTLS ? tls : [])
   }
 
   private var usesTLS: Bool { settings.trustFile != nil }
@@ -29,7 +29,8 @@ struct JavaRegionWatch {
           };
           volatile String[] current = hosts[0];
           volatile boolean closed;
-      \(constructor)
+          final java.util.Map<String, String> failures = new java.util.HashMap<>();
+          ActiveRegion() { current = find(); }\(trust)
           String[] find() {
               if (isActive(current)) return current;
               for (String[] host : hosts)
@@ -41,20 +42,30 @@ struct JavaRegionWatch {
           boolean isActive(String[] host) {
               if (host[1] == null) return false;
               try {
-                  URLConnection http = URI.create(host[1]).toURL().openConnection();\
-      \(usesTLS ? "\n            if (http instanceof HttpsURLConnection) ((HttpsURLConnection) http).setSSLSocketFactory(tls);" : "")
+                  HttpURLConnection http = (HttpURLConnection) URI.create(host[1]).toURL().openConnection();\
+      \(usesTLS ? "\n            if (http instanceof HttpsURLConnection) ((HttpsURLConnection) http).setSSLSocketFactory(tls());" : "")
                   http.setConnectTimeout(\(timeout));
                   http.setReadTimeout(\(timeout));
-                  try (InputStream body = http.getInputStream()) { return body.readAllBytes().length > 0; }
-              } catch (IOException error) { return false; }
+                  int status = http.getResponseCode();
+                  try (InputStream body = status < 400 ? http.getInputStream() : http.getErrorStream()) {
+                      if (body != null) body.readAllBytes();
+                  }
+                  if (status != 200 && status != 503) throw new IOException("status " + status);
+                  failures.remove(host[1]);
+                  return status == 200;
+              } catch (Exception error) {
+                  if (!error.toString().equals(failures.put(host[1], error.toString())))
+                      System.getLogger("ActiveRegion").log(System.Logger.Level.WARNING, "failed to probe " + host[1] + ": " + error);
+                  return false;
+              }
           }
           boolean isUp(String[] host) {
               URI url = URI.create(host[0]);
-              try (Socket socket = \(usesTLS ? "tls.createSocket()" : "new Socket()")) {
+              try (Socket socket = \(usesTLS ? "tls().createSocket()" : "new Socket()")) {
                   socket.connect(new InetSocketAddress(url.getHost(), url.getPort()), \(timeout));\
       \(usesTLS ? "\n            socket.setSoTimeout(\(timeout));\n            ((SSLSocket) socket).startHandshake();" : "")
                   return true;
-              } catch (IOException | IllegalArgumentException error) { return false; }
+              } catch (Exception error) { return false; }
           }
           public void initialize(PulsarClient client) {
               Thread watch = new Thread(() -> {
@@ -76,24 +87,26 @@ struct JavaRegionWatch {
       """
   }
 
-  /// It throws only what building a client throws.
-  private var constructor: String {
-    guard let trust = settings.trustFile else { return "    ActiveRegion() { current = find(); }" }
+  /// Connections are reused only with the same factory, so it is replaced only when the file has changed.
+  private var trust: String {
+    guard let file = settings.trustFile else { return "" }
     return """
-          final SSLSocketFactory tls;
-          ActiveRegion() throws PulsarClientException {
-              try (InputStream file = new FileInputStream(\(SourceText.quoted(trust)))) {
-                  KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
-                  roots.load(null, null);
-                  for (var root : CertificateFactory.getInstance("X.509").generateCertificates(file))
-                      roots.setCertificateEntry("ca" + roots.size(), root);
-                  TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-                  trust.init(roots);
-                  SSLContext context = SSLContext.getInstance("TLS");
-                  context.init(null, trust.getTrustManagers(), null);
-                  tls = context.getSocketFactory();
-              } catch (Exception error) { throw new PulsarClientException(error); }
-              current = find();
+
+          byte[] trusted;
+          SSLSocketFactory factory;
+          SSLSocketFactory tls() throws Exception {
+              byte[] file = java.nio.file.Files.readAllBytes(new File(\(SourceText.quoted(file))).toPath());
+              if (java.util.Arrays.equals(file, trusted)) return factory;
+              KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
+              roots.load(null, null);
+              for (var root : CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(file)))
+                  roots.setCertificateEntry("ca" + roots.size(), root);
+              TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+              trust.init(roots);
+              SSLContext context = SSLContext.getInstance("TLS");
+              context.init(null, trust.getTrustManagers(), null);
+              trusted = file;
+              return factory = context.getSocketFactory();
           }
       """
   }

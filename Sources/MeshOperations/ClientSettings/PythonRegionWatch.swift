@@ -1,55 +1,63 @@
-import Catalog
-import Inputs
-
-/// Python source that moves a client off a silent region. The library cannot shorten its keep-alive interval, so by
-/// itself it notices dropped packets only after up to a minute.
+/// Python source that moves a client off a silent host. The library cannot shorten its keep-alive interval, so by itself it
+/// notices dropped packets only after up to a minute.
 struct PythonRegionWatch: Sendable {
-  /// Each URL that answers 200 while its region is active, with that region's service URL.
-  private(set) var probes: [(url: String, serviceURL: String)] = []
+  /// Each URL that answers 200 while its region is active, with the service URL that it vouches for.
+  private var probes: [(url: String, serviceURL: String)] = []
 
   /// Nil if a region has no HTTP address.
-  init?(of namespace: NamespaceName, at addresses: [BrokerAddress], usesTLS: Bool) {
-    for address in addresses {
-      let web: String = usesTLS && !address.webServiceURLTLS.isEmpty ? address.webServiceURLTLS : address.webServiceURL
-      guard let parsed = try? ServiceURLText.read(web, schemes: ListenerAddress.allSchemes) else { return nil }
-      for endpoint in parsed.endpoints {
-        let base: String = "\(parsed.scheme)://\(HostText(host: endpoint.host, port: endpoint.port))"
-        probes.append(
-          (base + AdminPath.failover(namespace, "active"), usesTLS ? address.serviceURLTLS : address.serviceURL))
-      }
+  init?(of hosts: [RegionHost], path: String) {
+    for host in hosts {
+      guard let web = host.web else { return nil }
+      guard !probes.contains(where: { $0.url == web.url + path }) else { continue }
+      // A probe on another machine says nothing about one host.
+      let isLocal: Bool = web.address.host == host.service.address.host
+      let served: [RegionHost] = hosts.filter { $0.region == host.region && (!isLocal || $0.web == web) }
+      probes.append((web.url + path, served.map(\.service).url))
     }
   }
 
   /// Defines `ActiveRegion`. The arguments are Python expressions.
-  func source(url: String, trust: String, authentication: String) -> String {
-    let regions: [String] = probes.map {
+  func source(url: String, trust: String?, authentication: String?) -> String {
+    let hosts: [String] = probes.map {
       "        \(SourceText.quoted($0.url)):\n            \(SourceText.quoted($0.serviceURL)),"
     }
+    let context: String = trust.map { "ssl.create_default_context(cafile=\($0))" } ?? "None"
     return """
-      import ssl, threading, urllib.request
-      # Moves the client as soon as another region is active. It needs pulsar-client 3.13 or later.
+      import logging, ssl, threading, urllib.request
+      # Moves the client when its host is silent or another region is active. It needs pulsar-client 3.13 or later.
       class ActiveRegion(pulsar.ServiceInfoProvider):
-          regions = {
-      \(regions.joined(separator: "\n"))
+          hosts = {
+      \(hosts.joined(separator: "\n"))
           }
           url = \(url)
           kept = []  # Client.close() crashes the interpreter if it drops the last reference to a provider.
+          def is_active(self, probe):
+              before = self.failures.pop(probe, None)
+              try:
+                  tls = \(context)
+                  with urllib.request.urlopen(probe, timeout=1, context=tls):
+                      return True
+              except Exception as error:
+                  if getattr(error, "code", None) != 503:
+                      self.failures[probe] = getattr(error, "reason", error)
+                      if str(self.failures[probe]) != str(before):
+                          logging.getLogger("ActiveRegion").warning("failed to probe %s: %s", probe, error)
+                  return False
           def find(self):
-              found = self.url
-              for probe, url in self.regions.items():
-                  try:
-                      with urllib.request.urlopen(probe, timeout=1, context=self.tls):
-                          return url
-                  except Exception as error:
-                      # The standbys hold lookups until the election. Retries in a dead region would only back off.
-                      if url == self.url and isinstance(getattr(error, "reason", error), (ConnectionError, ssl.SSLEOFError)):
-                          found = ActiveRegion.url
-              return found
+              current = [probe for probe, url in self.hosts.items() if url == self.url]
+              if any(map(self.is_active, current)):
+                  return self.url
+              for probe, url in self.hosts.items():
+                  if probe not in current and self.is_active(probe):
+                      return self.url if any(map(self.is_active, current)) else url
+              # The standbys hold lookups until the election. Retries at a dead host would only back off.
+              is_dead = any(isinstance(self.failures.get(probe), (ConnectionError, ssl.SSLEOFError)) for probe in current)
+              return ActiveRegion.url if is_dead else self.url
           def service(self, url):
-              self.url, authentication = url, \(authentication)
-              return pulsar.ServiceInfo(url, authentication, \(trust))
+              self.url, authentication = url, \(authentication ?? "None")
+              return pulsar.ServiceInfo(url, authentication, \(trust ?? "None"))
           def initial_service_info(self):
-              self.tls, self.closed = ssl.create_default_context(cafile=\(trust)), threading.Event()
+              self.failures, self.closed = {}, threading.Event()
               return self.service(self.find())
           def initialize(self, update):
               self.kept.append(self)

@@ -35,6 +35,18 @@ struct RegionHost: Hashable, Sendable {
   }
 }
 
+extension [RegionHost] {
+  /// In the order of their first hosts.
+  var regions: [String] {
+    var seen: Set<String> = []
+    return map(\.region).filter { seen.insert($0).inserted }
+  }
+
+  func startingWith(region: String?) -> [RegionHost] {
+    filter { $0.region == region } + filter { $0.region != region }
+  }
+}
+
 extension [RegionHost.Endpoint] {
   /// One URL with the hosts that have the scheme of the first.
   var url: String {

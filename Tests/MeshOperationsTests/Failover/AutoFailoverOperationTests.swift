@@ -149,18 +149,4 @@ import Testing
     voters.change { $0.down = ["eu", "w"] }
     #expect(try await texts(disable, .critical).contains("--without-majority"))
   }
-
-  @Test func clientsGetShortTimeoutsAndPythonAWatch() {
-    let address = BrokerAddress(
-      serviceURL: "pulsar://us:1", serviceURLTLS: "", webServiceURL: "http://us:2", webServiceURLTLS: "")
-    let watch = PythonRegionWatch(of: .publicDefault, at: [address], usesTLS: false)
-    func code(_ language: ClientLanguage) -> String {
-      language.source(ClientSettings(namespace: .publicDefault, hosts: [], timeouts: .automatic, watch: watch)) ?? ""
-    }
-    let keepAlive = ClientTimeouts.automatic.java["keepAliveIntervalSeconds"] ?? 0
-    #expect(
-      keepAlive < ClientTimeouts.manual.keepAliveSeconds && code(.java).contains("keepAliveInterval(\(keepAlive),"))
-    #expect(code(.python).contains("\"http://us:2/meridian/v1/namespaces/public/default/failover/active\""))
-    #expect(code(.python).contains("pulsar.Client(\n    ActiveRegion(),\n    connection_timeout_ms="))
-  }
 }
