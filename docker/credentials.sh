@@ -50,10 +50,15 @@ rotate_keys() { # [continue | action, keys...]
 print_rotation_steps() { # action, keys...
   echo "Copy $site_dir/credentials to your workstation again."
   if [[ "$* " == add*" token-key "* ]]; then echo "Give each application a new token: $0 token ROLE"; fi
-  if [[ "$* " == add*" ca "* ]]; then echo "Give each client the new ca.crt, and check the other sites: meridian join $region OTHER... --dry-run"; fi
+  if [[ "$* " == add*" ca "* ]]; then echo "Check the other sites: meridian join $region OTHER... --dry-run"; fi
   if [[ "$* " == replace*" ca "* ]]; then echo "The other sites trust the old CA until you run: meridian join $region OTHER..."; fi
+  if [[ "$* " =~ ^(add|replace).*\ ca\  ]]; then
+    echo "Run \`meridian failover client-config\` again, and give the new all-regions.crt to each client and to HAProxy."
+    echo "A client of this site alone needs only the new ca.crt. Reload HAProxy."
+    echo "Restart the Java and Rust applications, including Spring, Flink and Spark: they may keep the old trust file."
+  fi
   if [ "$1" = continue ]; then echo "If you have replaced a leaked CA, run: meridian join $region OTHER..."; fi
-  if [ "$1" = add ]; then echo "When all clients have changed, run: $0 rotate retire ${*:2}"; fi
+  if [ "$1" = add ]; then echo "When all of that is done, run: $0 rotate retire ${*:2}"; fi
   is_witness || echo "Take a new backup, because an earlier one restores the old keys."
 }
 

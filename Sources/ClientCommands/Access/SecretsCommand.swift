@@ -56,8 +56,17 @@ struct SecretsCommand: AsyncParsableCommand {
   }
 
   /// Prints the state of the keys, and exits with the code for what must happen before a rotation's next step.
+  private static let beforeRetiringCA: String = """
+    Before you retire the old CA:
+      1. Run `meridian failover client-config` again, and give the new all-regions.crt to each client and to HAProxy.
+         A client of this region alone needs only the new ca.crt.
+      2. Reload HAProxy.
+      3. Restart the Java and Rust applications, including Spring, Flink and Spark: they may keep the old trust file.
+    """
+
   private static func report(_ ring: KeyRing) throws {
     for line in ring.summary(of: RegionKey.allCases.filter { ring.isSettled || !ring[$0].isSettled }) { print(line) }
+    if ring.isSettled, ring[.ca].added != nil { print(beforeRetiringCA) }
     guard !ring.isSettled else { return }
     let restart: String = ring.needsEtcdRestart ? ", restart the etcd members one at a time" : ""
     print("Next: copy each role's directory to its machines\(restart), and run `meridian secrets continue`.")
@@ -92,8 +101,8 @@ struct SecretsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "rotate", abstract: "Start to add a new key, to retire the old one, or to replace a leaked one.",
       discussion: """
-        After `add`, the old and the new key are trusted. Give the clients new tokens or the new ca.crt, and then run \
-        `retire`. `replace` stops trusting the old key at once; after replacing ca, run `meridian join` again.
+        After `add`, the old and the new key are trusted. Before `retire`, give the clients new tokens, or follow \
+        the printed steps for a CA. `replace` stops trusting the old key at once; after replacing ca, run `meridian join` again.
 
         Each action has one or more steps. After exit code 10, copy the roles' directories to their machines, and run \
         `meridian secrets continue`. After exit code 11, also restart the etcd members before you continue.
