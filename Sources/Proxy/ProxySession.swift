@@ -59,7 +59,8 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
     // An attempt that failed is not the broker.
     guard connection === client || connection === broker else { return }
     if connection === client, isCounted { service.left(address?.ipAddress ?? "") }
-    phase = .closed
+    // A routed session can outlive its first broker, and still needs the client's bytes.
+    if router == nil || connection === client { phase = .closed }
     if let router { return router.closed(connection, reason: reason) }
     timer.take()?.cancel()
     guard let other = other(connection), other.isActive else { return }
