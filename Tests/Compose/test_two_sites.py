@@ -27,7 +27,8 @@ def sites(tmp_path_factory):
         sites.on_both(blocks(r"1\."))
         sites.follow(r"2\.")
         ((place, script),) = blocks(r"3\.")
-        sites.run(place, re.sub(r".*(# automatic failover|shareCredentials|replicateSubscriptions).*\n", "", script))
+        later = "# automatic failover|# shared address|shareCredentials|replicateSubscriptions"
+        sites.run(place, re.sub(rf".*({later}).*\n", "", script))
         for site in SITES:
             sites.run(place, f"ssh {site}.example.com meridian/docker/site.sh token shop >{site}/shop.token")
         assert "order 1" in sites.follow("Verify").splitlines()
@@ -194,7 +195,7 @@ def test_metadata_is_restored_from_a_backup(sites):
 
 def test_a_witness_lets_the_standby_take_over(sites):
     """Comes last, because it leaves `us` down."""
-    sites.follow(r"[34]\.")
+    assert "Service URL: pulsar+ssl://orders.example.com:6651" in sites.follow(r"[34]\.")
     sites.run(WITNESS, "docker/site.sh compose exec -T witness test -s /data/from-env.log")
     assert sites.polled_url("us") == sites.polled_url("eu") == sites.url("us")
     sites.run("workstation", "meridian produce acme/orders/last acknowledged --context us")

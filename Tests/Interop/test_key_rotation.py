@@ -196,7 +196,8 @@ def test_an_interrupted_step_is_finished(tmp_path):
     secrets(tmp_path, "issue")
     assert (tmp_path / "secrets/admin/ca.crt").read_text() == old + (obstacle / "ca.crt").read_text()
     assert "in progress" in secrets(tmp_path, "status", code=10)
-    assert "generation 2 is already trusted" in secrets(tmp_path, "continue", "--reload-time=0s")
+    added = secrets(tmp_path, "continue", "--reload-time=0s")
+    assert all(text in added for text in ("generation 2 is already trusted", "all-regions.crt", "Reload HAProxy"))
 
 
 def test_a_new_host_gets_new_certificates(tmp_path):
