@@ -12,7 +12,7 @@ final class Remedies: @unchecked Sendable {
     case resume(from: String, to: String)
     case rebuild(String)
     case abandonRestore(String)
-    case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog
+    case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog, storeAddress
   }
 
   private let sites: Deployment
@@ -75,6 +75,7 @@ final class Remedies: @unchecked Sendable {
     case .pause: return sites.members.filter { says("--to \($0)") }.map { .resume(from: region, to: $0) }
     case .closed: return [.refill(region)]
     case .restore: return [.abandonRestore(region)]
+    case .sharedAddress where says("disagree"): return [.storeAddress]
     case .missingClients: return [.dismissClients]
     case .messageIDs where says("--message-ids shared"):
       let topics: [TopicName] = workload.topics.filter { says("(\($0))") || says("(topic \($0))") }
@@ -106,6 +107,7 @@ final class Remedies: @unchecked Sendable {
     case .abandonRestore(let region): try await commands.abandonRestore(in: region)
     case .dismissClients: try await commands.dismissClients()
     case .shareIDs: try await commands.failOver(to: sites.active.name, sharesIDs: true)
+    case .storeAddress: try await commands.setSharedAddress(isOn: true)
     case .enableElections: try await commands.enableElections()
     case .restartElections:
       try await commands.disableElections()

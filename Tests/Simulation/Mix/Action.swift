@@ -5,6 +5,7 @@ enum Action: Equatable {
   enum Operation: String, CaseIterable {
     case plannedFailover, forcedFailover, cleanStop, toggleElections, addRegion, meshApply, compact, pauseLink
     case rebuild, refill, refillWithout, cancelRefill, replace, restoreDisks, restoreMetadata, restoreTopic
+    case toggleAddress
   }
 
   /// An operator changes one region, usually a standby, in a way that discards messages.
@@ -49,6 +50,7 @@ enum Action: Equatable {
     switch self {
     case .work(.commit), .work(.abort): [.transactions]
     case .operation(.toggleElections): [.elections]
+    case .operation(.toggleAddress): [.sharedAddress]
     case .operation(.addRegion): [.lateRegion]
     case .operation(.compact): [.compaction]
     case .operation(.refillWithout): [.thirdRegion]

@@ -11,6 +11,7 @@ extension Mix {
   static let foreignTopic: TopicName = MeshShape.Kind.plain.name
   /// More than the 200 partitions that survivors compare.
   static let fillers: [TopicName] = (0..<205).map { try! TopicName("\(Witness.topic)-filler-\($0)") }
+  static let sharedAddress: SharedAddress = try! SharedAddress("shop.sim.test:6651")
   static let subscription: String = "work"
   static let retentionMinutes: Int = 1
 

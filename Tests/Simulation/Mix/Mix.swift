@@ -7,7 +7,7 @@ struct Mix: Equatable, CustomStringConvertible {
     case elections, quorum, continueAlone, allActive, relays, sharedIDs, policySync, sharedCredentials
     case transactions, secondNamespace, deduplication, batches, partitions, schemas, compaction, cumulativeAcks
     case noRetention, finiteRetention, backlogQuota, backlogLimit, bandwidthLimit, offload, backups, protection
-    case idleUnloading, manyTopics, steadyTraffic
+    case idleUnloading, manyTopics, steadyTraffic, sharedAddress
     /// At the end, a standby is lost instead of the active region.
     case standbyLost
     /// At the end, the active region is lost with a replication backlog.
@@ -27,6 +27,8 @@ struct Mix: Equatable, CustomStringConvertible {
       switch self {
       case .allActive: [.elections, .sharedIDs, .quorum]
       case .finiteRetention: [.noRetention]
+      // Several brokers need a proxy, and the simulated one has no TLS.
+      case .sharedAddress: [.twoBrokers, .proxies, .allActive]
       case .backlogLost: [.quorum, .standbyLost]
       default: []
       }

@@ -10,6 +10,7 @@ final class MixScenario: Scenario, @unchecked Sendable {
   private let workload: Workload
   private let commands: Commands
   private let repairs: Repairs
+  private let balanced: BalancedClient
   private var votes: VoteHistory?
   private var isPublishing: Bool = true
   /// Work does not count, because it can wait for a remedy.
@@ -22,6 +23,7 @@ final class MixScenario: Scenario, @unchecked Sendable {
     judge = Judge(sites)
     (workload, commands) = (Workload(sites, judge, witness), Commands(sites, judge))
     repairs = Repairs(sites, judge, commands, workload)
+    balanced = BalancedClient(sites, judge, workload.client)
   }
 
   private var mix: Mix { sites.mix }
@@ -86,6 +88,10 @@ final class MixScenario: Scenario, @unchecked Sendable {
       try await commands.repeating { try await commands.failOver(to: sites.members[0], sharesIDs: mix.has(.sharedIDs)) }
     }
     try await commands.repeating(commands.enableElections)
+    if mix.has(.sharedAddress) {
+      try await commands.repeating { try await commands.setSharedAddress(isOn: true) }
+      balanced.start()
+    }
     for partition in Mix.topics.prefix(2).flatMap(mix.partitions) { try await workload.subscribe(to: partition) }
     for topic in mix.has(.manyTopics) ? Mix.fillers : [] { workload.publish(to: topic, entries: 1) }
   }
@@ -100,6 +106,7 @@ final class MixScenario: Scenario, @unchecked Sendable {
   private func heal() async {
     stage.note("the steps have ended")
     isPublishing = false
+    balanced.stop()
     for machine in sites.regions.flatMap(\.machines) { machine.process.clockErrorMs = 0 }
     for region in sites.members where mix.has(.backlogQuota) {
       // A region that is still empty gets the policies of another one.
@@ -167,6 +174,10 @@ final class MixScenario: Scenario, @unchecked Sendable {
       try await commands.disableElections()
       try await pause(for: time)
       try await commands.enableElections()
+    case .toggleAddress:
+      try await commands.setSharedAddress(isOn: false)
+      try await pause(for: time)
+      try await commands.setSharedAddress(isOn: true)
     case .addRegion: try await repairs.addRegion()
     case .meshApply:
       let file: String = try await commands.exportMesh()

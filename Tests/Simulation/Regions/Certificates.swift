@@ -15,7 +15,8 @@ enum Certificates {
     var all: [String: TLSConfiguration] = [:]
     for name in MeshShape.names + [Intruder.name, MeshShape.witness] {
       let files = try authority.issueFiles(
-        name: name, directory: directory, commonName: name, dnsNames: (1...3).map { "\(name)-broker-\($0)" },
+        name: name, directory: directory, commonName: name,
+        dnsNames: (1...3).map { "\(name)-broker-\($0)" } + [Mix.sharedAddress.host],
         ipAddresses: [])
       all[name] = TLSConfiguration(
         certificateChainFile: files.certificateFile, privateKeyFile: files.privateKeyFile, trustRootsFile: root)

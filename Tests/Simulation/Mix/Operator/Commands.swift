@@ -106,7 +106,10 @@ final class Commands: @unchecked Sendable {
 
   // MARK: Failovers
 
-  func failOver(to target: String, isForced: Bool = false, acceptsLoss: Bool = false, sharesIDs: Bool = false)
+  func failOver(
+    to target: String, isForced: Bool = false, acceptsLoss: Bool = false, sharesIDs: Bool = false,
+    address: SharedAddressChoice? = nil
+  )
     async throws
   {
     if isForced { judge.forcedFailovers += 1 }
@@ -116,11 +119,16 @@ final class Commands: @unchecked Sendable {
       var operation = FailoverOperation(Mix.namespace, to: target, in: try await $0.failoverMesh())
       (operation.isForced, operation.acceptsLoss, operation.stepTimeout) = (isForced, acceptsLoss, .seconds(10))
       (operation.serviceURLs, operation.messageIDs) = ([shape.publicURL(of: target)], sharesIDs ? .shared : nil)
+      operation.sharedAddress = address
       let plan: FailoverPlan = try await operation.plan()
       if let problem = plan.findings.first(where: { $0.severity == .critical }) { throw Violation("\(problem.lines)") }
       let result: FailoverResult = try await operation.run(plan) { self.stage.note("OPERATOR: \($0.lines)") }
       stage.note("OPERATOR: \(result.lines)")
     }
+  }
+
+  func setSharedAddress(isOn: Bool) async throws {
+    try await failOver(to: sites.active.name, address: isOn ? .use(Mix.sharedAddress) : .off)
   }
 
   func cancelFailover() async throws {
