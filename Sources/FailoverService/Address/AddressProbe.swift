@@ -48,8 +48,8 @@ struct AddressProbe: Sendable {
       let connection: Connection = try await connect(on: loop)
       return try await loop.submit { () throws -> [String] in
         defer { connection.close() }
-        guard let peer = connection.peer else { throw ConnectionError.closed }
-        return peer.dnsNames
+        guard let names = PresentedNames.of(connection) else { throw ConnectionError.closed }
+        return names
       }.get()
     }
   }
