@@ -63,11 +63,6 @@ class MockProxy:
             stack.callback(server.shutdown)
 
 
-def is_free(port):
-    with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-        return True
-
-
 @pytest.fixture(scope="module")
 def printed(tmp_path_factory):
     """Real regions print the file for two namespaces on one port. Their public addresses are those of the mocks."""
@@ -76,7 +71,7 @@ def printed(tmp_path_factory):
     for site in sites.all:
         service, admin = (",".join(f"127.0.0.1:{one.ports[kind]}" for one in proxies[site.name]) for kind in (0, 1))
         site.settings["publicServiceUrls"] = f"pulsar+ssl://{service},https://{admin}"
-    port = next(port for port in free_ports(20) if is_free(port + ADMIN_OFFSET))
+    port, admin_port = free_ports(2)
     command = ["failover", "client-config", "acme/orders", f"--trust-file={directory}/all.crt"]
     with sites:
         sites.run("join", "us", "eu", *(f"--link-url={site.name}={site.tls_url}" for site in sites.all))
@@ -90,17 +85,20 @@ def printed(tmp_path_factory):
         setup = json.loads(sites.run(*command, "--json"))
     assert setup["serviceUrl"] == f"pulsar+ssl://{NAMESPACES['orders']}:{port}"
     assert setup["adminUrl"] == f"https://{NAMESPACES['orders']}:{port + ADMIN_OFFSET}"
+    # That port belongs to another worker.
+    text = setup["settings"]["haproxy"]
+    setup["settings"]["haproxy"] = text.replace(f"bind [::]:{port + ADMIN_OFFSET} ", f"bind [::]:{admin_port} ")
     with contextlib.ExitStack() as stack:
         for site in sites.all:
             for proxy in proxies[site.name]:
                 proxy.serve(stack, site.certs)
-        yield setup, port, proxies
+        yield setup, {"service": port, "admin": admin_port}, proxies
 
 
 class Mesh(contextlib.ExitStack):
-    def __init__(self, setup, port, proxies):
+    def __init__(self, setup, ports, proxies):
         super().__init__()
-        self.setup, self.port, self.us, self.eu = setup, port, proxies["us"], proxies["eu"]
+        self.setup, self.ports, self.us, self.eu = setup, ports, proxies["us"], proxies["eu"]
         self._tls = ssl.create_default_context(cafile=setup["trustFile"])
         self._tls.check_hostname = False
 
@@ -117,13 +115,13 @@ class Mesh(contextlib.ExitStack):
 
         eventually(lambda: all(map(has_noticed, self.us + self.eu)), TIMEOUT, what="HAProxy has noticed")
 
-    def connect(self, name="orders", offset=0):
-        plain = socket.create_connection(("127.0.0.1", self.port + offset), TIMEOUT)
+    def connect(self, name="orders", port="service"):
+        plain = socket.create_connection(("127.0.0.1", self.ports[port]), TIMEOUT)
         return self.enter_context(self._tls.wrap_socket(plain, server_hostname=NAMESPACES[name]))
 
     def regions(self, name="orders"):
         """Where a new connection to the service port, and one to the admin port, arrive."""
-        admin = self.connect(name, ADMIN_OFFSET)
+        admin = self.connect(name, "admin")
         admin.sendall(b"GET / HTTP/1.0\r\n\r\n")
         return {region_of(self.connect(name)), re.search(r"Region: (\w+)", admin.recv(1000).decode())[1]}
 
