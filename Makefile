@@ -89,7 +89,7 @@ drills: build ## Run the drills of failover and backup; PULSAR_HOME adds the Jav
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q Tests/Interop/test_transactions_drills.py Tests/Interop/test_spark_calls.py Tests/Interop/test_message_id_clients.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s -rs Tests/Interop/test_backup*.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_key_rotation.py
-	@scripts/setup.sh haproxy libnss-wrapper
+	@scripts/setup.sh haproxy
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s -rs Tests/Interop/test_client_libraries.py Tests/Soak/test_flink.py
 	@$(MEASURE) -m pytest -q Tests/Soak/test_lost_parts.py
 	@scripts/setup.sh strace

@@ -3,6 +3,9 @@
 Two regions and a witness run on this machine, 75 ms apart, with TLS, authentication, a synchronous quorum and
 --continue-alone. `java` and `python` have the settings of `meridian failover client-config`. The default clients have only
 its service URL. MERIDIAN_BIN selects the binary, and Java needs PULSAR_HOME. Example: make bench-failover FAILOVER="--runs 3"
+
+--shared-address instead measures Java, Python and Go behind the printed HAProxy file, in planned failovers and losses. Each
+region then has etcd, two bookies, two brokers and two proxies. It needs haproxy, and Go needs MERIDIAN_FRAMEWORKS.
 """
 
 import argparse
@@ -14,7 +17,9 @@ from typing import Any
 
 from auto_drills import AutoDrill, Voters
 from auto_failover_scale import measure_namespaces
+from auto_failover_shared import LOSSES, measure_shared_address, span
 from drills import CLIENTS
+from libraries import BALANCER_LACKS, MISSING
 
 FAULTS: dict[str, str] = {
     "killed": "region killed",
@@ -34,10 +39,6 @@ def measure(voters: Any, fault: str, run: int) -> tuple[float, list[Any]]:
         drill.check_recovery("eu")
         drill.disable()
         return drill.elected_after, figures
-
-
-def span(seconds: list[float]) -> str:
-    return f"{min(seconds):.1f} to {max(seconds):.1f} s" if len(seconds) > 1 else f"{seconds[0]:.1f} s"
 
 
 def report(results: dict[str, list[tuple[float, list[Any]]]]) -> bool:
@@ -63,7 +64,8 @@ def report(results: dict[str, list[tuple[float, list[Any]]]]) -> bool:
 def main() -> None:
     parser: argparse.ArgumentParser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--runs", type=int, default=1, help="number of runs of each fault (default: 1)")
-    parser.add_argument("--only", choices=FAULTS, help="measure only this fault")
+    parser.add_argument("--only", choices=FAULTS | LOSSES, help="measure only this fault")
+    parser.add_argument("--shared-address", action="store_true", help="instead, measure clients of a shared address")
     parser.add_argument(
         "--namespaces", type=int, metavar="N", help="instead, measure the cost of N further namespaces without clients"
     )
@@ -72,6 +74,12 @@ def main() -> None:
         parser.error(f"invalid --runs {options.runs}: expected at least 1")
     if options.namespaces is not None and options.namespaces < 1:
         parser.error(f"invalid --namespaces {options.namespaces}: expected at least 1")
+    known: dict[str, str] = LOSSES if options.shared_address else FAULTS
+    if options.only and options.only not in known:
+        parser.error(f"invalid --only {options.only}: expected one of {', '.join(known)}")
+    if options.shared_address and BALANCER_LACKS:
+        parser.error(f"--shared-address needs {BALANCER_LACKS}")
+    faults: list[str] = [options.only] if options.only else list(known)
     # A failed run keeps its logs.
     directory: pathlib.Path = pathlib.Path(tempfile.mkdtemp(prefix="meridian-failover-"))
     if options.namespaces:
@@ -80,8 +88,13 @@ def main() -> None:
         return
     if "java" not in CLIENTS:
         print("Java is not measured: it needs `java` and PULSAR_HOME.")
+    if options.shared_address:
+        if MISSING["go"]:
+            print(f"Go is not measured: it needs {MISSING['go']}.")
+        measure_shared_address(directory, faults, options.runs)
+        shutil.rmtree(directory)
+        return
     with Voters(directory) as voters:
-        faults: list[str] = [options.only] if options.only else list(FAULTS)
         results = {fault: [measure(voters, fault, run) for run in range(options.runs)] for fault in faults}
     if not report(results):
         sys.exit(f"The target was missed. The logs are in {directory}.")

@@ -1,13 +1,18 @@
 """An application for each real client library, with the settings that `meridian failover client-config` prints.
 
 Each consumes a topic, and publishes 20 numbers a second to it until the file $STOP exists. An output line has the time in
-milliseconds, an event and a value, separated by tabs. The events are T (sending), S (receipt), R (received) and E (error), and
-for Java A (its present service URL).
+milliseconds, an event and a value, separated by tabs. The events are:
+
+    All              T (sending), S (receipt), R (received by the consumer), E (error)
+    Java and Python  F and L (read by a reader that started at the first or the latest message, and stays half a second behind)
+    Java             A (its present service URL), and for transactions B (beginning), C (committed), V (failed before the
+                     commit), D (the commit failed, so the outcome is in doubt), X and Y (received from the two topics)
 
 MERIDIAN_FRAMEWORKS has the compiled Go and Rust applications. They take URL TOPIC MODE, and the variables of `SETTINGS`.
 """
 
 import collections
+import contextlib
 import itertools
 import lzma
 import os
@@ -17,41 +22,46 @@ import subprocess
 import sys
 import threading
 
-from balancer import HAPROXY
+from balancer import HAPROXY, HAS_PRIVATE_HOSTS, with_hosts
 from meridian import eventually
 from printed_java import HAS_JAVA, java_command
 
 FRAMEWORKS = os.environ.get("MERIDIAN_FRAMEWORKS")
-# Lets one process resolve the shared name.
-NSS_WRAPPER = next(pathlib.Path("/usr/lib").glob("*/libnss_wrapper.so"), None)
-SHARED_NAME, TIMEOUT = "pulsar.meridian.test", 180
-# What a language needs and this machine lacks.
+# HAProxy has a loopback address of its own, because its admin port is outside the block of reserved ports.
+SHARED_NAME, SHARED_HOST = "pulsar.meridian.test", "127.0.0.2"
+TIMEOUT = 180
+# What a load balancer or a language needs and this machine lacks.
+BALANCER_LACKS = None if HAPROXY and HAS_PRIVATE_HOSTS else "haproxy, and permission for `unshare --mount`"
 MISSING = {
     "java": None if HAS_JAVA else "PULSAR_HOME and java",
     "python": None,
     "go": None if FRAMEWORKS else "MERIDIAN_FRAMEWORKS",
-    "rust": None if FRAMEWORKS and HAPROXY and NSS_WRAPPER else "MERIDIAN_FRAMEWORKS, haproxy and libnss-wrapper",
+    "rust": BALANCER_LACKS if FRAMEWORKS else "MERIDIAN_FRAMEWORKS",
 }
 # Where the printed Go and Rust code has each value.
 SETTINGS = {
-    "URL": r'"(pulsar\+ssl://.*?)"',
+    "URL": r'"(pulsar(?:\+ssl)?://.*?)"',
     "TRUST": r'(?:TLSTrustCertsFilePath: |with_certificate_chain_file\()"(.*?)"',
     "TOKEN": r'(?:TokenFromFile|read_to_string)\("(.*?)"',
     "CONNECT": r"ConnectionTimeout: (\d+)",
     "KEEPALIVE": r"KeepAliveInterval: (\d+)",
 }
-# Go reports an acknowledgement while it has no connection, and Rust does not resend what was in flight.
-EXPECTED_ERRORS = {"go": ("ack:",), "rust": ("receipt:", "send:")}
+# Go reports an acknowledgement while it has no connection. Rust fails some sends that were in flight, and repeats others.
+EXPECTED_ERRORS = {"go": ("ack:",), "rust": ("receipt:", "send:", "receipt as duplicate")}
 
 
 class LibraryApplication:
-    def __init__(self, language, directory, setup, topic, mode=None):
-        self._mode = mode or ("avro" if language == "go" else "plain")
-        self.language, self._name = language, topic.rpartition("/")[2]
-        self._log, self._stop = directory / f"{self._name}.log", directory / f"{self._name}.stop"
+    def __init__(self, language, directory, setup, topic, mode=None, url=None):
+        """`url` replaces the printed one, for Go and Rust."""
+        self._mode, self._url = mode or ("avro" if language == "go" else "plain"), url
+        self.language, self.name = language, topic.rpartition("/")[2]
+        self.log, self._stop = directory / f"{self.name}.log", directory / f"{self.name}.stop"
+        self._readers = "FL" if language in ("java", "python") else ""
         self._events, self.service_url = collections.defaultdict(list), None
         command, variables = self._command(directory, setup, topic)
-        with open(self._log, "a") as log:
+        if SHARED_NAME in setup["settings"][language]:
+            command = with_hosts(command, directory, SHARED_NAME, SHARED_HOST)
+        with open(self.log, "a") as log:
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log}
             environment = os.environ | variables | {"STOP": self._stop}
             command = ["setpriv", "--pdeathsig=KILL", *command]
@@ -62,20 +72,48 @@ class LibraryApplication:
         return self
 
     def __exit__(self, failure, *_):
-        self._process.kill()
-        self._process.wait()
         if failure:
-            print(f"--- {self}\n{self._log.read_text(errors='replace')[-2000:]}")
+            print(f"--- {self}\n{self.log.read_text(errors='replace')[-2000:]}")
+        self.kill()
 
     def __str__(self):
-        times = [time for time, _ in self._events["R"]]
-        pause = max((b - a for a, b in itertools.pairwise(times)), default=0) / 1000
-        return (
-            f"{self._name}: {len(self._events['S'])} receipts, {len(times) - len(self._numbers('R'))} repeats, "
-            f"{len(self._events['E'])} errors, longest pause {pause:.1f} s"
-        )
+        text = f"{self.name}: {len(self._events['S'])} receipts, {self.repeats('R')} repeats, {len(self._events['E'])} errors"
+        if self._readers:
+            text += f", readers repeated {self.reader_repeats}"
+        if self._events["B"]:
+            text += f", {len(self._events['C'])} of {len(self._events['B'])} transactions committed"
+        return text
 
     sent = property(lambda self: len(self._events["T"]))
+    reader_repeats = property(lambda self: sum(map(self.repeats, self._readers)))
+
+    def repeats(self, event):
+        values = [value for _, value in self._events[event]]
+        return len(values) - len(set(values))
+
+    def pause(self, since):
+        """The longest time that a number has needed, from when it was due until it had its receipt and was consumed.
+
+        The time between events would hide a partition that stalls while the others work.
+        """
+        sent, receipt, received = ({value: at for at, value in reversed(self._events[event])} for event in "TSR")
+        done = {value: max(receipt[value], received[value]) for value in receipt.keys() & received.keys()}
+        # A send that blocks or fails delays the next number that succeeds.
+        pairs = itertools.pairwise(sorted(done, key=int))
+        return max((done[b] - sent[a] for a, b in pairs if done[b] >= since * 1000), default=0) / 1000
+
+    def connections(self):
+        """The remote port of each TCP connection that it has or is opening, by the local port."""
+        sockets, process = set(), pathlib.Path(f"/proc/{self._process.pid}")
+        for descriptor in process.glob("fd/*"):
+            with contextlib.suppress(OSError):
+                sockets.add(os.readlink(descriptor))
+        rows = [line.split() for table in process.glob("net/tcp*") for line in table.read_text().splitlines()[1:]]
+        return {int(row[1][-4:], 16): int(row[2][-4:], 16) for row in rows if f"socket:[{row[9]}]" in sockets}
+
+    def kill(self):
+        self._process.kill()
+        self._process.wait()
 
     def evolve(self):
         """Java continues with a schema that its consumer has to download."""
@@ -85,37 +123,57 @@ class LibraryApplication:
         self._await(lambda: self.sent, "has started")
 
     def await_flow(self, since):
-        """Waits for a receipt and a delivery of enough consecutive numbers to cover every partition."""
+        """Waits for a receipt and every delivery of enough consecutive numbers to cover every partition."""
 
         def flows():
-            done = self._numbers("S") & self._numbers("R")
+            done = set.intersection(*map(self._numbers, "SR" + self._readers))
             return any(done.issuperset(range(first, first + 20)) for first in done if first > since)
 
         self._await(flows, "publishes and consumes")
+
+    def await_commits(self):
+        """Waits for enough consecutive new transactions to cover every coordinator."""
+        begun = len(self._events["B"])
+
+        def commits():
+            done = set.intersection(*map(self._numbers, "CXY"))
+            return any(done.issuperset(range(first, first + 4)) for first in done if first >= begun)
+
+        self._await(commits, "commits transactions")
 
     def finish(self):
         self._stop.touch()
         if self.language != "rust":
             self._await(lambda: self._numbers("T") <= self._numbers("S"), "has every receipt")
+        self._await(lambda: self._numbers("B") == set.union(*map(self._numbers, "CVD")), "has ended its transactions")
         self.await_delivery()
+        self._await(lambda: self._numbers("X") == self._numbers("Y"), "has received only whole transactions")
+        assert not self._numbers("V") & self._numbers("X"), f"{self.name} has received aborted messages"
 
     def await_delivery(self):
-        acknowledged = self._numbers("S")
-        self._await(lambda: acknowledged <= self._numbers("R"), "has received every acknowledged message")
+        for sent, received in [("S", event) for event in "R" + self._readers] + [("C", "X"), ("C", "Y")]:
+            self._await_all(self._numbers(sent), received)
+
+    def _await_all(self, numbers, event):
+        try:
+            self._await(lambda: numbers <= self._numbers(event), f"has event {event} for every acknowledged message")
+        except AssertionError as error:
+            raise AssertionError(f"{error}; missing: {sorted(numbers - self._numbers(event))}") from None
 
     def _await(self, condition, what):
         def failures():
             expected = EXPECTED_ERRORS.get(self.language, ())
-            return [text for _, text in self._events["E"] if not text.startswith(expected)] or self._process.poll()
+            errors = [text for _, text in self._events["E"] if not text.startswith(expected)]
+            return errors or self._process.poll() is not None and [f"exit code {self._process.returncode}"]
 
-        eventually(lambda: failures() or condition(), TIMEOUT, 0.2, f"{self._name} {what}")
-        assert not failures(), f"{self._name}: {failures()}"
+        eventually(lambda: failures() or condition(), TIMEOUT, 0.2, f"{self.name} {what}")
+        assert not failures(), f"{self.name}: {failures()}"
 
     def _numbers(self, event):
         return {int(value) for _, value in self._events[event]}
 
     def _read(self):
-        with open(self._log, "a", buffering=1) as log:
+        with open(self.log, "a", buffering=1) as log, open(self.log.with_suffix(".events"), "a", buffering=1) as events:
             for line in self._process.stdout:
                 event = re.fullmatch(r"(\d+)\t(\w)\t(.*)\n", line)
                 if not event or event[2] == "E":
@@ -123,12 +181,16 @@ class LibraryApplication:
                 if event and event[2] == "A":
                     self.service_url = event[3]
                 elif event:
+                    events.write(line)
                     self._events[event[2]].append((int(event[1]), event[3]))
 
     def _command(self, directory, setup, topic):
         code = setup["settings"][self.language]
         if self.language == "java":
-            return [*java_command("LibraryApplication.java", directory, setup, "-Dlog4j2.level=INFO"), topic], {}
+            builder = "PulsarClient.builder()"
+            settings = {"java": code.replace(builder, f"{builder}.enableTransaction(true)")}
+            program = java_command("LibraryApplication.java", directory, {"settings": settings}, "-Dlog4j2.level=INFO")
+            return [*program, topic], {}
         if self.language == "python":
             return [sys.executable, pathlib.Path(__file__).with_name("library_application.py"), code, topic], {}
         program = directory / f"{self.language}-client"
@@ -136,7 +198,4 @@ class LibraryApplication:
             program.write_bytes(lzma.decompress(pathlib.Path(FRAMEWORKS, f"{program.name}.xz").read_bytes()))
             program.chmod(0o755)
         variables = {name: found[1] for name, pattern in SETTINGS.items() if (found := re.search(pattern, code))}
-        if self.language == "rust":
-            (directory / "hosts").write_text(f"127.0.0.1 {SHARED_NAME}\n")
-            variables |= {"LD_PRELOAD": NSS_WRAPPER, "NSS_WRAPPER_HOSTS": directory / "hosts"}
-        return [program, variables.pop("URL"), topic, self._mode], variables
+        return [program, self._url or variables["URL"], topic, self._mode], variables

@@ -1,8 +1,10 @@
 """The Python application of libraries.py: PRINTED_CODE TOPIC. It repeats no call."""
 
 import functools
+import itertools
 import os
 import sys
+import threading
 import time
 
 import pulsar
@@ -25,6 +27,16 @@ def consume(consumer, message):
         report("E", repr(error))
 
 
+def read(reader, event):
+    try:
+        while True:
+            message = reader.read_next()
+            report(event, message.partition_key())
+            time.sleep(max(0, message.publish_timestamp() / 1000 + 0.5 - time.time()))
+    except Exception as error:
+        report("E", repr(error))
+
+
 def answered(number, result, _):
     report(*(("S", number) if result == pulsar.Result.Ok else ("E", result)))
 
@@ -35,7 +47,10 @@ def main(code, topic):
     schema = printed["CheckedAvroSchema"](None, SCHEMA)
     printed["client"].subscribe(topic, "s", pulsar.ConsumerType.Shared, schema=schema, message_listener=consume)
     producer = printed["create_producer"](topic, schema=schema)
-    for number in range(20_000):
+    for event, first in (("F", pulsar.MessageId.earliest), ("L", pulsar.MessageId.latest)):
+        reader = printed["reader_client"].create_reader(topic, first)
+        threading.Thread(target=read, args=[reader, event], daemon=True).start()
+    for number in itertools.count():
         if os.path.exists(os.environ["STOP"]):
             break
         report("T", number)

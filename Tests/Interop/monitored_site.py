@@ -19,14 +19,14 @@ exec meridian "${@/#\\/authority/$AUTHORITY}"
 
 
 class MonitoredSite(Processes):
-    """One etcd member with mutual TLS, two bookies, two brokers and a proxy."""
+    """One etcd member with mutual TLS, two bookies, two brokers and the proxies. The operator uses the one named `proxy`."""
 
-    def __init__(self, directory, name, settings=""):
+    def __init__(self, directory, name, settings="", proxies=("proxy",)):
         super().__init__(directory, bookies=2)
         self.name, self.secrets, self.site = name, directory / "secrets", directory / "site"
         self.ca, self.token = self.secrets / "admin/ca.crt", self.site / "credentials/monitor.token"
         # By service: Pulsar, Pulsar over TLS, admin, and admin over TLS.
-        self.ports = {service: free_ports(4) for service in ("broker-1", "broker-2", "proxy")}
+        self.ports = {service: free_ports(4) for service in ("broker-1", "broker-2", *proxies)}
         self.targets = {f"{service}:8080": ports[2] for service, ports in self.ports.items()}
         self.targets |= {f"bookie-{number}:8000": port for number, port in enumerate(self.http_ports, 1)}
         self.targets["etcd-1:2381"] = free_ports(1)[0]
@@ -52,10 +52,15 @@ class MonitoredSite(Processes):
         headers = {"Authorization": f"Bearer {token.read_text().strip()}"} if token else {}
         return requests.get(f"https://{self.address(service)}{path}", headers=headers, verify=self.ca, timeout=30)
 
-    def await_health(self):
+    def await_serving(self):
         admin = self.secrets / "admin/admin.token"
         for service in self.ports:
             eventually(lambda at=service: self.get("/admin/v2/brokers/health", admin, at).ok, within=90, every=0.2)
+
+    def await_health(self):
+        """Also adds the operator's context."""
+        self.await_serving()
+        admin = self.secrets / "admin/admin.token"
         urls = (
             f"--admin-url=https://{self.address('proxy')} --service-url=pulsar+ssl://127.0.0.1:{self.ports['proxy'][1]}"
         )

@@ -1,165 +1,151 @@
-"""Java, Python, Go and Rust with the printed settings, through every kind of failover. `make drills` runs all cases."""
+"""Java, Python, Go and Rust with the printed settings, through every kind of failover. `make drills` runs all cases and steps."""
 
-import contextlib
-import json
-import time
+import os
+import re
+import signal
+import subprocess
 
 import pytest
 
-from balancer import balancer
 from drills import IS_FULL
-from libraries import MISSING, SHARED_NAME, TIMEOUT, LibraryApplication
-from meridian import eventually, free_ports
-from monitored_site import MonitoredSite
+from libraries import BALANCER_LACKS, MISSING
+from library_drill import LANGUAGES, NAMESPACE, PROXIES, LibraryDrill
 from processes import run
-from sites import Sites
+from topology import ROOT
 
-NAMESPACE, PARTITIONS = "acme/orders", 4
-LANGUAGES = [language for language, lack in MISSING.items() if not lack]
-CASES = ["proxies-manual", "brokers-manual", "proxies-automatic", "brokers-automatic"]
-
-
-class PublicSite(MonitoredSite):
-    """Its public address is its proxy, or both of its brokers."""
-
-    def __init__(self, directory, name, has_proxy):
-        super().__init__(directory / name, name)
-        self.commands["etcd"].remove("--unsafe-no-fsync")
-        brokers = ["broker-1", "broker-2"]
-        public = ["proxy"] if has_proxy else brokers
-        self.link_url, self.public_url = (
-            "pulsar+ssl://" + ",".join(f"127.0.0.1:{self.ports[one][1]}" for one in group)
-            for group in (brokers, public)
-        )
-        for broker in brokers:
-            self.commands[broker].append(
-                f"--public-urls={self.public_url},https://{','.join(map(self.address, public))}"
-            )
-        if IS_FULL:
-            # As in the soak test: Linux shares CPU time by session, and so many servers in one starve on a busy machine.
-            for command in self.commands.values():
-                command[:0] = ["setsid", "setpriv", "--pdeathsig=KILL"]
-
-    def launch(self):
-        for name in self.commands:
-            self.start(name)
+QUICK_CASES = ["shared-automatic", "proxies-automatic"]
+CASES = [*QUICK_CASES, "shared-manual", "proxies-manual", "brokers-automatic", "brokers-manual"]
 
 
-class LibraryDrill(contextlib.ExitStack):
-    def __init__(self, directory, case):
-        super().__init__()
-        self.directory, self.is_automatic, self.applications = directory, "automatic" in case, []
-        self.us, self.eu = (PublicSite(directory, name, "proxies" in case) for name in ("us", "eu"))
-
-    def prepare(self):
-        for site in (self.us, self.eu):
-            self.callback(site.down)
-            site.launch()
-        for site in (self.us, self.eu):
-            site.await_health()
-        voters = ["us", "eu"]
-        if self.is_automatic:
-            self.enter_context(Sites(self.directory, names=(), witness="witness"))
-            voters.append("witness")
-        run("join", *voters, *(f"--link-url={site.name}={site.link_url}" for site in (self.us, self.eu)))
-        self.cli("replication enable", "--regions=us,eu --retention=1d --subscriptions --share-credentials")
-        for name in ("us", "eu"):
-            self.cli("namespaces grant-permission", f"--role=shop --actions=produce,consume --context={name}")
-            if self.is_automatic:
-                self.cli("namespaces set-replication-quorum", f"--regions=2 --context={name}")
-        if self.is_automatic:
-            self.cli("failover auto enable", "--active=us --witness=witness --continue-alone --yes")
-        else:
-            self.cli("failover run", "--to=us --yes")
-        token = self.directory / "shop.token"
-        token.write_text(
-            run("tokens", "create", "--subject=shop", f"--private-key={self.us.directory}/authority/tokens.private")
-        )
-        files = f"--trust-file={self.directory}/all.crt --token-file={token} --json"
-        wrong = json.loads(self.cli("failover client-config", f"{files} --address=other.meridian.test"))
-        assert len(wrong["warnings"]) >= 2 and all("EXTRA_CERT_NAMES" in text for text in wrong["warnings"]), wrong
-        self.setup = json.loads(
-            self.cli("failover client-config", f"{files} --address={SHARED_NAME}:{free_ports(1)[0]}")
-        )
-        assert self.setup["warnings"] == []
-        if "rust" in LANGUAGES:
-            self.enter_context(balancer(self.directory, self.setup, standby="eu"))
-
-    def cli(self, command, options):
-        """An operator's command can be refused while a region is still starting."""
-        return eventually(lambda: [run(*command.split(), NAMESPACE, *options.split())], TIMEOUT, 1, command)[0]
-
-    def start_applications(self, suffix, active):
-        topics = {language: f"persistent://{NAMESPACE}/{language}-{suffix}" for language in LANGUAGES}
-        for topic in topics.values():
-            active.cli("topics", "create-partitioned-topic", topic, f"--partitions={PARTITIONS}")
-        for language, topic in topics.items():
-            application = self.enter_context(LibraryApplication(language, self.directory, self.setup, topic))
-            self.applications.append(application)
-            # The JVM starts sooner without the others' traffic.
-            application.await_start()
-
-    def check(self, step, active):
-        begun = time.monotonic()
-        for one, sent in [(one, one.sent) for one in self.applications]:
-            one.await_flow(sent)
-        print(f"{time.strftime('%T')} {step}: every application works after {time.monotonic() - begun:.1f} s")
-        for java in (one for one in self.applications if one.language == "java"):
-            eventually(lambda: java.service_url.split("//")[1] in active.public_url, TIMEOUT, what="Java has switched")
-            java.evolve()
-            java.await_flow(java.sent)
-
-
-@pytest.mark.parametrize("case", CASES if IS_FULL else CASES[:1])
-def test_every_library_follows(case, tmp_path, monkeypatch):
-    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
-    monkeypatch.setenv("EXTRA_CERT_NAMES", SHARED_NAME)
+@pytest.mark.parametrize("case", CASES if IS_FULL else QUICK_CASES)
+def test_every_library_follows(case, tmp_path):
+    if "shared" in case and BALANCER_LACKS:
+        pytest.skip(f"needs {BALANCER_LACKS}")
     with LibraryDrill(tmp_path, case) as drill:
-        us, eu = drill.us, drill.eu
         drill.prepare()
-        drill.start_applications("first", us)
-        drill.check("start", us)
-        plan = drill.cli("failover plan", "--to=eu")
-        assert ("pulsar-rs" in plan) == ("rust" in LANGUAGES) and "Pulsar Go" not in plan, plan
-
-        eu.down()
-        drill.check("lost standby", us)
-        eu.launch()
-        for step, target in (("planned failover", eu), ("failback", us)):
-            drill.cli("failover run", f"--to={target.name} --yes")
-            drill.check(step, target)
-        if IS_FULL:
-            # Java and Go now use the URL of TOPIC_MIGRATED, which has both regions.
-            eu.down()
-            drill.check("lost standby after a move", us)
-            eu.launch()
-            drill.cli("failover plan", "--to=eu")
-
-        for one in drill.applications:
-            one.await_delivery()
-        if drill.is_automatic:
-            run("lag", "--until-ok", "--max-wait=1m", "--context=us")
-        us.down()
-        if not drill.is_automatic:
-            drill.cli("failover run", "--to=eu --yes --force --context=eu")
-        drill.check("lost active region", eu)
-        drill.start_applications("second", eu)
-        drill.check("start while it is down", eu)
-
-        # Without a quorum, the last messages of the lost region arrive when it returns.
-        if IS_FULL and not drill.is_automatic:
-            us.launch()
-        for one in drill.applications if IS_FULL else drill.applications[len(LANGUAGES) :]:
-            one.finish()
-            print(one)
+        with drill.step("start", drill.us):
+            drill.start_applications(drill.us)
+        if not drill.is_shared:
+            check_advice(drill)
+        (run_all_steps if IS_FULL else run_quick_steps)(drill, drill.us, drill.eu)
+        drill.finish(drill.applications)
     if lacks := [f"{language} needs {lack}" for language, lack in MISSING.items() if lack]:
         pytest.skip(f"passed only with {', '.join(LANGUAGES)}: {'; '.join(lacks)}")
+
+
+def run_quick_steps(drill, us, eu):
+    move(drill, "planned failover", eu)
+    if drill.is_shared:
+        drill.await_standby(us)
+        with eu.frozen(), drill.step("frozen active region", us):
+            pass
+    else:
+        stop_proxy(drill, eu, PROXIES[1])
+        lose(drill, eu, us)
+
+
+def run_all_steps(drill, us, eu):
+    if drill.has_proxies:
+        # HAProxy and the providers may use either.
+        for proxy in PROXIES:
+            stop_proxy(drill, us, proxy)
+        for proxy in PROXIES:
+            with us.frozen(proxy), drill.step(f"silent {proxy}", us):
+                pass
+            us.await_serving()
+    lose_standby(drill, "lost standby", us, eu)
+    move(drill, "planned failover", eu)
+    move(drill, "failback", us)
+    # Java and Go may now use the URL of TOPIC_MIGRATED, which has both regions.
+    lose_standby(drill, "lost standby after a move", us, eu)
+    move(drill, "second planned failover", eu)
+    if drill.is_automatic:
+        drill.await_standby(us)
+        with eu.frozen(), drill.step("frozen active region", us):
+            pass
+        drill.await_standby(eu)
+        if drill.has_proxies:
+            with drill.isolated(us), drill.step("dropped packets, damped", eu):
+                pass
+        else:
+            move(drill, "third planned failover", eu)
+    rotate_ca(drill, eu, us)
+    lose(drill, eu, us)
+    with drill.step("start while a region is down", us):
+        drill.start_applications(us)
+    if not drill.is_automatic:
+        # Without a quorum, the last messages of the lost region arrive when it returns.
+        eu.launch()
+
+
+def check_advice(drill):
+    warnings = drill.client_config("--address=other.meridian.test")["warnings"]
+    assert len(warnings) >= 2 and all("EXTRA_CERT_NAMES" in text for text in warnings), warnings
+    plan = drill.cli("failover plan", "--to=eu")
+    assert ("pulsar-rs" in plan) == ("rust" in LANGUAGES) and "Pulsar Go" not in plan, plan
+
+
+def move(drill, title, target):
+    drill.await_standby(target)
+    with drill.step(title, target):
+        drill.move(target)
+
+
+def stop_proxy(drill, active, proxy):
+    """With eight partitions, a lookup that names a random proxy would fail the subscription."""
+    with drill.step(f"stopped {proxy}", active):
+        active.end(proxy, signal.SIGTERM)
+    drill.finish(drill.start_applications(active, ["go", "rust"], partitions=8))
+    if not drill.is_shared:
+        (live,) = (host for name, host in active.hosts.items() if name != proxy)
+        drill.finish(drill.start_applications(active, ["go", "rust"], partitions=8, url=f"pulsar+ssl://{live}"))
+    active.launch(proxy)
+
+
+def lose_standby(drill, title, active, standby):
+    drill.await_standby(standby)
+    with drill.step(title, active):
+        standby.down()
+    standby.launch()
+
+
+def lose(drill, active, standby):
+    drill.await_standby(standby)
+    for one in drill.applications:
+        one.await_delivery()
+    with drill.step("lost active region", standby):
+        active.down()
+        if not drill.is_automatic:
+            drill.cli("failover run", f"--to={standby.name} --yes --force --context={standby.name}")
+
+
+def rotation_advice(site):
+    """What `site.sh rotate add ca` prints."""
+    script = 'source "$0"; is_witness() { false; }; print_rotation_steps add ca'
+    command = ["bash", "-c", script, ROOT / "docker/credentials.sh"]
+    return subprocess.check_output(command, env=os.environ | {"region": site.name}, text=True)
+
+
+def rotate_ca(drill, active, standby):
+    """The standby gets a new CA, which no client needs before the next failover."""
+    drill.await_standby(standby)
+    with drill.step("CA rotation", active):
+        standby.rotate("add")
+        drill.print_settings()
+        advice = rotation_advice(standby)
+        assert "Reload HAProxy" in advice, advice
+        if drill.balancer:
+            drill.balancer.reload(standby.name)
+        (restart,) = re.findall(r"^Restart .*", advice, re.MULTILINE)
+        languages = [language for language in LANGUAGES if re.search(rf"\b{language.title()}\b", restart)]
+        drill.finish([one for one in drill.applications if one.language in languages])
+        drill.start_applications(active, languages)
+        standby.rotate("retire")
 
 
 @pytest.mark.parametrize(
     "option, error",
     [
-        ("--language=rust", "needs --address"),
         ("--language=perl", "expected one of java, python, go, node"),
         ("--address=pulsar://one:6650", "without a scheme"),
         ("--address=one:0", "port from 1 to 65535"),

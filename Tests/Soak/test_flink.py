@@ -15,7 +15,7 @@ import pulsar
 import pytest
 
 import transaction_frames as frames
-from balancer import HAPROXY, balancer
+from balancer import HAPROXY, Balancer
 from java_transactions import LOGGING, needs_java
 from meridian import eventually, free_ports
 from sites import KeyedSite, Sites
@@ -91,7 +91,7 @@ def job(java, sites, tmp_path):
             finally:
                 jvm.kill()
 
-    with balancer(tmp_path, setup, standby="eu"):
+    with Balancer(tmp_path, setup, standby="eu"):
         yield job
 
 
