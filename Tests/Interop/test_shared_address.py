@@ -15,6 +15,7 @@ from processes import run
 from releases import V0_4_0
 from sites import Site, Sites
 
+DRY_RUN = " --dry-run"
 FILE = """
 regions: { us: {}, eu: {} }
 links: [{ between: [us, eu] }]
@@ -46,6 +47,7 @@ class Namespace:
 
     def replicate(self):
         self.cli("replication enable --regions us,eu --retention 1d --subscriptions")
+        self.sites.us.admin("PUT", f"persistent/{self.name}/t", ok=(204, 409))
         return self
 
     def cli(self, line, code=0):
@@ -53,7 +55,7 @@ class Namespace:
 
     def run(self, flags, code=0):
         if code == 0:
-            eventually(lambda: self.cli(f"failover plan {flags}"), 60)
+            eventually(lambda: self.cli(f"failover plan {flags.removesuffix(DRY_RUN)}"), 60, 0.5)
         return self.cli(f"failover run --yes --wait-for-clients=0s {flags}", code)
 
     def stored(self, *names):
