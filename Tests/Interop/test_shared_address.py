@@ -1,9 +1,11 @@
 """A namespace's shared address as an operator stores and watches it. Nothing here connects to that address."""
 
+import contextlib
 import json
 import re
 import shlex
 import signal
+import ssl
 
 import pytest
 import requests
@@ -14,6 +16,7 @@ from monitored_site import MonitoredSite
 from processes import run
 from releases import V0_4_0
 from sites import Site, Sites
+from wire import CONNECTED, PRODUCER, PRODUCER_SUCCESS, Wire, frame, greeting
 
 DRY_RUN = " --dry-run"
 FILE = """
@@ -173,6 +176,21 @@ def test_only_a_superuser_stores_it(sites):
     # A copy of a namespace's policies must not carry its address.
     one.replicate().run(f"--to us --address {one.address}")
     assert "meridian_shared_address" not in us.admin("GET", f"namespaces/{one.name}")
+
+
+def test_the_plan_does_not_warn_about_its_clients(sites):
+    one, us = Namespace(sites, "libraries").replicate(), sites.us
+    one.run(f"--to us --address {one.address}")
+    with contextlib.ExitStack() as connections:
+        for name, version in (("libraries.meridian.test", "6.9.1"), ("localhost", "6.9.2")):
+            wire = connections.enter_context(contextlib.closing(Wire(us.tls_port)))
+            wire.socket = ssl.create_default_context(cafile=us.ca).wrap_socket(wire.socket, server_hostname=name)
+            assert wire.ask(greeting(us.token("admin"), f"pulsar-rs-v{version}"))[0] == CONNECTED
+            assert wire.ask(frame(PRODUCER, {1: f"persistent://{one.name}/t", 2: 0, 3: 0}))[0] == PRODUCER_SUCCESS
+        findings = json.loads(one.cli("failover plan --to eu --json", code=None))["findings"]
+    [found] = [finding for finding in findings if finding["code"] == "clientLibrary"]
+    assert [item.split()[0] for item in found["items"]] == ["pulsar-rs-v6.9.2"]
+    assert found["remedy"].endswith(f"meridian failover client-config {one.name}")
 
 
 def test_the_mesh_file(sites, tmp_path):
