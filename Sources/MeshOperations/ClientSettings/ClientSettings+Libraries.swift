@@ -122,6 +122,7 @@ extension ClientSettings {
   func rust(at url: String) -> [String?] {
     [
       "// For the crate pulsar. A send that is in flight at a failover can fail, so repeat it.",
+      "// If a consumer's stream ends, subscribe again: the library gives up when a TLS handshake is interrupted.",
       token.map { Self.rustToken(at: SourceText.hexQuoted($0.path)) },
       "let client = pulsar::Pulsar::builder(\(SourceText.hexQuoted(url)), pulsar::TokioExecutor)",
       trustFile.map { "    .with_certificate_chain_file(\(SourceText.hexQuoted($0)))?" },

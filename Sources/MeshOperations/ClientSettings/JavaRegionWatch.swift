@@ -8,8 +8,12 @@ struct JavaRegionWatch {
   init(_ settings: ClientSettings) { self.settings = settings }
 
   var imports: [String] {
-    let tls: [String] = ["java.security.KeyStore", "java.security.cert.CertificateFactory", "javax.net.ssl.*"]
-    return ["java.io.*", "java.net.*"] + (usesTLS ? tls : [])
+    let tls: [String] = [
+      "java.io.ByteArrayInputStream", "java.io.File", "java.security.KeyStore", "java.security.cert.CertificateFactory",
+      "javax.net.ssl.*",
+    ]
+    // With `java.io.*`, Pulsar's `Reader` would be ambiguous.
+    return ["java.io.IOException", "java.io.InputStream", "java.net.*"] + (usesTLS ? tls : [])
   }
 
   private var usesTLS: Bool { settings.trustFile != nil }
