@@ -85,7 +85,17 @@ class LibraryApplication:
         return text
 
     sent = property(lambda self: len(self._events["T"]))
-    reader_repeats = property(lambda self: sum(map(self.repeats, self._readers)))
+
+    @property
+    def reader_repeats(self):
+        """A message that was read before its receipt does not count: if its region is lost, the producer sends it again."""
+        receipts, count = {value: at for at, value in self._events["S"]}, 0
+        for event in self._readers:
+            first = {}
+            for at, value in self._events[event]:
+                count += value in first and receipts.get(value, at) < first[value]
+                first.setdefault(value, at)
+        return count
 
     def repeats(self, event):
         values = [value for _, value in self._events[event]]
@@ -96,7 +106,8 @@ class LibraryApplication:
 
         The time between events would hide a partition that stalls while the others work.
         """
-        sent, receipt, received = ({value: at for at, value in reversed(self._events[event])} for event in "TSR")
+        # In this order, because the application is still running.
+        receipt, received, sent = ({value: at for at, value in reversed(self._events[event])} for event in "SRT")
         done = {value: max(receipt[value], received[value]) for value in receipt.keys() & received.keys()}
         # A send that blocks or fails delays the next number that succeeds.
         pairs = itertools.pairwise(sorted(done, key=int))

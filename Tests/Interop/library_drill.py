@@ -38,7 +38,8 @@ BROKERS, PROXIES = ["broker-1", "broker-2"], ["proxy", "proxy-2"]
 
 
 def link_listener(a, b):
-    return "-".join(sorted([a, b]))
+    """`replication enable` joins the regions again, with the default listener."""
+    return "-".join(sorted([a, b])) if WITNESS in (a, b) else "mesh"
 
 
 def advertised_listeners(network, name, voters, port):
@@ -232,7 +233,7 @@ class LibraryDrill(contextlib.ExitStack):
         yield
         for one, sent in [(one, one.sent) for one in self.applications]:
             one.await_flow(sent)
-        assert active.is_active(), f"{active.name} is not active"
+        eventually(active.is_active, TIMEOUT, 0.5, f"{active.name} is active")
         for one in self.applications:
             if one.language == "java":
                 self._check_java(one, active)

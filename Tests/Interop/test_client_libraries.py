@@ -49,10 +49,10 @@ def run_all_steps(drill, us, eu):
         # HAProxy and the providers may use either.
         for proxy in PROXIES:
             stop_proxy(drill, us, proxy)
-        for proxy in PROXIES:
-            with us.frozen(proxy), drill.step(f"silent {proxy}", us):
-                pass
-            us.await_serving()
+        # The clients have all moved to the first.
+        with us.frozen(PROXIES[0]), drill.step("silent proxy", us):
+            pass
+        us.await_serving()
     lose_standby(drill, "lost standby", us, eu)
     move(drill, "planned failover", eu)
     move(drill, "failback", us)

@@ -100,7 +100,8 @@ def test_a_clean_restart_of_one_broker_keeps_the_connections_and_repeats_nothing
         eventually(us.serves, 60, what="the broker serves again")
         for go, sent in [(go, go.sent) for go in clients.values()]:
             go.await_flow(sent)
-        for topic, go in clients.items():
+        for go in clients.values():
             go.finish()
+        for topic, go in clients.items():
             assert go.connections() == before[go] and list(before[go].values()) == [us.port]
             assert stored_numbers(us, topics[topic]) == list(range(go.sent))
