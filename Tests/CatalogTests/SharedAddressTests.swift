@@ -17,7 +17,7 @@ import Testing
   @Test(arguments: [
     "", "localhost:6651", "10.0.0.1:6651", "[::1]:6651", "a.example:0", "a.example:65536", "a..example", "-a.example",
     "a_b.example", "*.example.com", "a.example,b.example", "pulsar://a.example:6650", "a.example:1/x", "a.example b",
-    "bücher.example", "a.example\n", "$(id).example", String(repeating: "a", count: 64) + ".example",
+    "bücher.example", "a.\nexample", "$(id).example", String(repeating: "a", count: 64) + ".example",
   ])
   func anAddressWithoutAServerNameIsRefused(_ text: String) {
     #expect(throws: PolicyError.self) { try SharedAddress(text) }
