@@ -74,15 +74,18 @@ final class LogTrimmer: @unchecked Sendable {
     }
   }
 
+  /// A region that was down or cut off may not know yet of a failover that cancels the truncation.
+  private var isTruncationUnconfirmed: Bool {
+    guard let epoch: Int64 = log.record.trimDelay.truncationEpoch else { return false }
+    return log.failoverEpoch?() != FailoverEpoch(number: epoch, isCurrent: true)
+  }
+
   private func trimmable() -> [Int64] {
     guard trimHolds == 0 else { return [] }
     let floor: Position = min(log.trimFloor ?? .latest, log.visibility?.firstUndecided ?? .latest)
     var delay: TrimDelay = log.record.trimDelay
+    if isTruncationUnconfirmed { delay.cancelTruncation() }
     guard let keepMs: Int64 = log.configuration.protectionMs else { return released(by: delay, floor: floor) }
-    // A region that was down or cut off may not know yet of a failover that cancels the truncation.
-    if let epoch: Int64 = delay.truncationEpoch, log.failoverEpoch?() != FailoverEpoch(number: epoch, isCurrent: true) {
-      delay.cancelTruncation()
-    }
     let last: Int64 = delay.lastExpired(keepMs: keepMs, nowMs: WallClock.nowMs())
     return released(by: delay, floor: floor).filter { $0 <= last }
   }
@@ -104,20 +107,20 @@ final class LogTrimmer: @unchecked Sendable {
 
   /// Holds, floors and the bases of a backup do not restart a delay: they recur, so it might never end.
   private func updateDelay() {
+    // After a failover, the operator undoes a truncation in another region, and nothing carries that here.
+    if let epoch: Int64 = log.record.trimDelay.truncationEpoch, let now = log.failoverEpoch?(), now.number != epoch {
+      log.logger.warning("cancelled a waiting truncation after a failover", metadata: ["topic": "\(log.name)"])
+      log.record.trimDelay.cancelTruncation()
+      isDelayUnsaved = true
+    }
     if log.configuration.protectionMs != nil {
-      // After a failover, the operator undoes a truncation in another region, and nothing carries that here.
-      if let epoch: Int64 = log.record.trimDelay.truncationEpoch, let now = log.failoverEpoch?(), now.number != epoch {
-        log.logger.warning("cancelled a waiting truncation after a failover", metadata: ["topic": "\(log.name)"])
-        log.record.trimDelay.cancelTruncation()
-        isDelayUnsaved = true
-      }
       // A cancelled truncation changes which ledgers are released.
       while true {
         let ids: [Int64] = released(by: log.record.trimDelay, floor: nil, ignoring: TopicLog.backupCursorName)
         guard log.record.trimDelay.observe(released: ids, nowMs: WallClock.nowMs()) else { return }
         isDelayUnsaved = true
       }
-    } else if log.record.trimDelay.hasMarks {
+    } else if log.record.trimDelay.hasMarks, !isTruncationUnconfirmed {
       log.record.trimDelay.dropMarks()
       isDelayUnsaved = true
     }

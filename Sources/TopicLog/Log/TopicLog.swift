@@ -137,6 +137,9 @@ public final class TopicLog: @unchecked Sendable {
     }
   }
 
+  /// Whether a truncation needs ``failoverEpoch``, even if the protection has ended.
+  package var hasWaitingTruncation: Bool { record.trimDelay.truncationEpoch != nil }
+
   /// Call it on the loop when the retention or the protection may have changed.
   package func reviewTrimDelay() { trimmer.reviewDelay() }
 

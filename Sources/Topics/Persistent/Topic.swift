@@ -233,7 +233,7 @@ public final class Topic: @unchecked Sendable {
 
   private func enforcePolicies() {
     marks.policiesApplied()
-    if policies.protectionMs != nil, log.failoverEpoch == nil {
+    if policies.protectionMs != nil || log.hasWaitingTruncation, log.failoverEpoch == nil {
       log.failoverEpoch = { [contacts = services.peerContacts, store = services.policies, namespace = name.namespace] in
         contacts.epoch(of: namespace, in: store)
       }

@@ -104,8 +104,9 @@ import TopicLog
   }
 
   /// The operator undoes the truncation in the new active region, while the region that truncated is down.
-  @Test(arguments: [false, true], [false, true])
-  func aFailoverCancelsATruncationEvenIfItsRegionLearnsOfItLate(failsOver: Bool, unloads: Bool) async throws {
+  @Test(arguments: [false, true], [(false, false), (true, false), (false, true), (true, true)])
+  func aFailoverCancelsATruncationEvenIfItsRegionLearnsOfItLate(failsOver: Bool, mode: (Bool, Bool)) async throws {
+    let (unloads, unprotects) = mode
     try await withPair(unloads: unloads) { pair in
       try await pair.eu.broker.operations.truncateTopic(topic)
       try await pair.eu.stop()
@@ -119,6 +120,7 @@ import TopicLog
       try await pair.us.stop()
       try await pause(for: TimeAmount.seconds(60))
       try await pair.eu.start()
+      if unprotects { try await pair.eu.policies.updateNamespace(topic.namespace) { $0.protection = nil } }
       #expect(try await hasMessages(in: pair.eu, after: 60))
       try await pair.us.start()
       #expect(try await hasMessages(in: pair.eu, after: 90) == failsOver)
