@@ -38,8 +38,10 @@ package struct AddressProblem: Encodable, Sendable, Equatable {
           kind: .certificate, namespaces: [namespace], regions: [region],
           text: "the certificate of \(region) at \(lacking.joined(separator: ", ")) lacks the name \(address.host), "
             + "so the clients of \(namespace) would refuse it",
-          remedy: "Issue it again with its present names and `--dns \(ShellWord.quoted(address.host))`; "
-            + "see `meridian certs issue --help`. It is reloaded without a restart."))
+          remedy:
+            "In \(region), add the name to EXTRA_CERT_NAMES and run `docker/site.sh roll`, or add it to the chart's "
+            + "certificates.extraNames, or repeat `meridian certs issue` with `--dns \(ShellWord.quoted(address.host))`."
+        ))
     }
     if !unseen.isEmpty {
       all.append(
