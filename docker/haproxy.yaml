@@ -1,7 +1,8 @@
 # HAProxy for the shared addresses of namespaces. Run it beside each application, or as a pair; see
 # docs/guides/failover-clients.md.
 #
-#   meridian failover client-config acme/orders --language haproxy --trust-file /srv/haproxy/all-regions.crt >/srv/haproxy/haproxy.cfg
+#   meridian failover client-config acme/orders --language haproxy --trust-file /srv/haproxy/all-regions.crt >haproxy.cfg &&
+#     mv haproxy.cfg /srv/haproxy
 #   docker compose -f docker/haproxy.yaml -p meridian-haproxy up -d
 #   docker compose -f docker/haproxy.yaml -p meridian-haproxy exec haproxy sh -c 'kill -USR2 1'      reload both files
 #
