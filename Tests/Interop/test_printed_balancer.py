@@ -161,6 +161,15 @@ def test_clients_stay_with_their_region_while_it_passes_its_check(mesh):
     assert mesh.regions() == {"us"}
 
 
+def test_it_follows_a_failover_while_no_client_connects(mesh):
+    assert mesh.regions() == {"us"}
+    mesh.activate(mesh.eu)
+    before = mesh.eu[0].checks
+    eventually(lambda: mesh.eu[0].checks > before + 4, TIMEOUT)
+    mesh.activate(mesh.us + mesh.eu)
+    assert mesh.regions() == {"eu"}
+
+
 def test_one_missed_check_cuts_no_connection(mesh):
     connection, before = mesh.connect(), [proxy.checks for proxy in mesh.us]
     for proxy in mesh.us:

@@ -103,6 +103,14 @@ def own_sites(tmp_path):
         yield sites
 
 
+def test_it_ends_with_the_replication(sites):
+    one = Namespace(sites, "ended").replicate()
+    one.run("--to us")
+    assert "message IDs" not in one.run(f"--to us --address {one.address}").rpartition("Shared address")[2]
+    assert "Reload HAProxy" in one.cli("replication disable --regions us,eu --yes")
+    assert one.stored() == [None, None]
+
+
 def test_it_is_stored_kept_and_removed(sites):
     one = Namespace(sites, "kept").replicate()
     one.run("--to us")

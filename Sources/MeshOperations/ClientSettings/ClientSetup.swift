@@ -116,6 +116,10 @@ package struct ClientSetup: Encodable, Sendable {
     var all: [NamespaceRegions] = [found]
     for name in try mesh.namespacesWithSharedAddress() where name != found.namespace {
       do {
+        if try await mesh.survey(of: name).unreachable.isEmpty, mesh.clients(of: name).count < 2 {
+          warnings.append("HAProxy's file omits \(name), which has a shared address but is not replicated.")
+          continue
+        }
         let other: NamespaceRegions = try await NamespaceRegions(of: name, in: mesh)
         if try other.behindSharedAddress() != nil { all.append(other) }
       } catch {

@@ -24,6 +24,7 @@ struct HAProxyFile {
     var entrances: [Entrance] = []
     var backends: [String] = []
     var header: [String] = []
+    var firstChoices: [String] = []
     for (index, one) in namespaces.enumerated() {
       let name: String = "ns\(index + 1)"
       var choices: [String] = []
@@ -33,8 +34,9 @@ struct HAProxyFile {
           backend += "_"
         }
         choices.append(backend)
-        backends += self.backends(named: backend, of: one, in: region)
+        backends += self.backends(named: backend, of: one, in: region, variable: "proc.\(name)")
       }
+      firstChoices += choices.prefix(1).map { "    set-var proc.\(name) str(\($0))" }
       for (endpoint, suffix) in [(one.service, ""), (one.admin, Self.adminSuffix)] as [(RegionHost.Endpoint?, String)] {
         guard let endpoint else { continue }
         entrances.append(
@@ -47,10 +49,10 @@ struct HAProxyFile {
     let frontends: [String] = ports.flatMap { (port: Int) -> [String] in
       frontend(on: port, for: entrances.filter { $0.address.port == port })
     }
-    return header + defaults + frontends + backends
+    return [header, global, firstChoices, defaults, frontends, backends].flatMap { $0 }
   }
 
-  private var defaults: [String] {
+  private var global: [String] {
     [
       "# HAProxy stays with a region while it passes its check. It reports a standby as DOWN, which is normal.",
       "# Reload it when the trust file or the address of a host name changes.",
@@ -58,6 +60,11 @@ struct HAProxyFile {
       "global",
       "    # After a reload, the old process checks no region, so its clients must move to the new one.",
       "    hard-stop-after 10s",
+    ]
+  }
+
+  private var defaults: [String] {
+    [
       "defaults",
       "    mode tcp",
       "    balance source",
@@ -95,12 +102,15 @@ struct HAProxyFile {
   }
 
   /// The admin ports are servers of their own, because `init-addr` does not cover the `addr` of a check.
-  private func backends(named name: String, of one: BalancedNamespace, in region: String) -> [String] {
+  private func backends(named name: String, of one: BalancedNamespace, in region: String, variable: String) -> [String]
+  {
     var service: [String] = ["backend \(name)"]
     var admin: [String] = [
       "backend \(name)\(Self.adminSuffix)",
       "    option httpchk GET \(SourceText.haproxyQuoted(AdminPath.failover(one.namespace, "active")))",
       "    http-check expect status 200",
+      "    # Chooses this region if the chosen one is down, even while no client connects.",
+      "    http-check set-var(\(variable)) var(\(variable)),nbsrv,bool,iif(/,\(name)/),concat(,\(variable)),word(1,/)",
     ]
     for (index, host) in one.hosts.filter({ $0.region == region }).enumerated() {
       guard let web = host.web else { continue }

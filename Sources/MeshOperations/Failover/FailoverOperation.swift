@@ -117,6 +117,8 @@ package struct FailoverOperation: MeshOperation {
     result.loss = try await plan.loss(after: outcome, in: mesh)
     if !outcome.missedSurvivors.isEmpty { result.missedSurvivors = outcome.missedSurvivors }
     (result.findings, result.clients) = (plan.findings, clients)
+    // These would describe the last failover.
+    if plan.changesOnlyAddress, messageIDs == nil { (result.messageIDs, result.clients) = (nil, nil) }
     return result
   }
 

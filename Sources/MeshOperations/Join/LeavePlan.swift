@@ -57,6 +57,7 @@ package struct LeavePlan: Sendable {
     for region in regions {
       for (name, policies) in region.namespaces.sorted(by: { $0.key < $1.key }) {
         try stopRedirecting(name, in: region)
+        try removeSharedAddress(name, policies, in: region)
         try revokeGrants(name, policies, in: region)
         try stopSharingCredentials(name, in: region)
         if namespaces.isEmpty { try disallow(name, policies, in: region) }
@@ -141,6 +142,20 @@ package struct LeavePlan: Sendable {
     try add(
       region, "stopped redirecting the clients of \(name)", "POST", AdminPath.failover(name, "decide"),
       FailoverDecision(next, basedOn: home))
+  }
+
+  /// Regions that stay with the active region keep it.
+  private mutating func removeSharedAddress(
+    _ name: NamespaceName, _ policies: NamespacePolicies, in region: LeavingRegion
+  ) throws {
+    let isAlone: Bool = remaining(policies.replicationClusters, in: region) == [region.name]
+    guard let address = region.sharedAddresses[name],
+      isAlone || region.homes[name]?.region.map(region.others.contains) == true
+    else { return }
+    try add(region, "removed the shared address \(address) of \(name)", "DELETE", AdminPath.failover(name, "address"))
+    notes.append(
+      "\(region.name) serves its own copy of \(name), and HAProxy can send the clients of \(address) there. "
+        + "Reload HAProxy with a file that lists only the regions which they should use.")
   }
 
   /// `join` grants `produce` to the role of a region with the same CA. Other actions were granted by an operator.

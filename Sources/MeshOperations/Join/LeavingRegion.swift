@@ -16,6 +16,7 @@ struct LeavingRegion: Sendable {
   /// The regions that each namespace syncs its policies with.
   var syncRegions: [NamespaceName: [String]] = [:]
   var homes: [NamespaceName: NamespaceHome] = [:]
+  var sharedAddresses: [NamespaceName: SharedAddress] = [:]
   /// The regions whose credentials each namespace accepts.
   var issuers: [NamespaceName: [String]] = [:]
   /// The voters of each namespace whose automatic failover is on.
@@ -48,7 +49,7 @@ extension LeavingRegion {
       let sync: Sync? = try await region.find(AdminPath.sync(namespace))
       syncRegions[namespace] = sync?.regions
       let failover: FailoverState? = try await region.find(AdminPath.failover(namespace))
-      homes[namespace] = failover?.home
+      (homes[namespace], sharedAddresses[namespace]) = (failover?.home, failover?.sharedAddress)
       issuers[namespace] = try await region.sharedIssuers(of: namespace).keys.sorted()
     }
     // Last, so that it is as close as possible to the end of replication.
