@@ -107,7 +107,7 @@ def test_it_ends_with_the_replication(sites):
     one = Namespace(sites, "ended").replicate()
     one.run("--to us")
     assert "message IDs" not in one.run(f"--to us --address {one.address}").rpartition("Shared address")[2]
-    assert "Reload HAProxy" in one.cli("replication disable --regions us,eu --yes")
+    assert "Reload HAProxy" in one.cli("replication disable --regions us,eu")
     assert one.stored() == [None, None]
 
 
