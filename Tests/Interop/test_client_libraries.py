@@ -13,8 +13,9 @@ from library_drill import LANGUAGES, NAMESPACE, PROXIES, LibraryDrill
 from processes import run
 from topology import ROOT
 
-QUICK_CASES = ["shared-automatic", "proxies-automatic"]
-CASES = [*QUICK_CASES, "shared-manual", "proxies-manual", "brokers-automatic", "brokers-manual"]
+# So many processes can lose a lease on a busy machine, so only the drills have elections.
+QUICK_CASES = ["shared-manual", "proxies-manual"]
+CASES = [*QUICK_CASES, "shared-automatic", "proxies-automatic", "brokers-automatic", "brokers-manual"]
 
 
 @pytest.mark.parametrize("case", CASES if IS_FULL else QUICK_CASES)
@@ -35,13 +36,11 @@ def test_every_library_follows(case, tmp_path):
 
 def run_quick_steps(drill, us, eu):
     move(drill, "planned failover", eu)
-    if drill.is_shared:
-        drill.await_standby(us)
-        with eu.frozen(), drill.step("frozen active region", us):
-            pass
-    else:
+    if not drill.is_shared:
         stop_proxy(drill, eu, PROXIES[1])
-        lose(drill, eu, us)
+    lose(drill, eu, us)
+    # Without a quorum, the last messages of the lost region arrive when it returns.
+    eu.launch()
 
 
 def run_all_steps(drill, us, eu):
