@@ -45,7 +45,7 @@ def undeclared_imports(sources: Path, graph: dict[str, set[str]]) -> Iterator[st
 
 def unordered_test_imports(tests: Path, graph: dict[str, set[str]]) -> Iterator[str]:
     """Tests may also import the dependencies of their dependencies, which are built before them."""
-    for target in sorted(path.name for path in tests.iterdir() if path.name in graph):
+    for target in sorted(path.name for path in tests.glob("*") if path.name in graph):
         reached: set[str] = {target}
         while more := {name for known in reached for name in graph.get(known, set())} - reached:
             reached |= more

@@ -32,6 +32,14 @@ def test_an_undeclared_import_fails(tmp_path, line):
     ]
 
 
+def test_a_test_target_may_import_only_what_is_built_before_it(tmp_path):
+    (tmp_path / "Tests/YAMLTests").mkdir(parents=True)
+    (tmp_path / "Tests/YAMLTests/A.swift").write_text("import Inputs\n@testable import TopicLog\n")
+    assert problems(tmp_path) == [
+        "Tests/YAMLTests/A.swift: add TopicLog to the dependencies of YAMLTests in Package.swift"
+    ]
+
+
 def test_an_indirect_dependency_on_a_server_is_reported_with_its_path(tmp_path):
     (problem,) = problems(tmp_path, MANIFEST.replace('floor("YAML", [', 'floor("YAML", ["TopicLog", '))
     assert "ClientCommands -> Mesh -> YAML -> TopicLog" in problem
