@@ -66,7 +66,9 @@ struct SecretsCommand: AsyncParsableCommand {
 
   private static func report(_ ring: KeyRing) throws {
     for line in ring.summary(of: RegionKey.allCases.filter { ring.isSettled || !ring[$0].isSettled }) { print(line) }
-    if ring.isSettled, ring[.ca].added != nil { print(beforeRetiringCA) }
+    if ring.isSettled, ring[.ca].added != nil {
+      for line in beforeRetiringCA.split(separator: "\n") { print(String(line)) }
+    }
     guard !ring.isSettled else { return }
     let restart: String = ring.needsEtcdRestart ? ", restart the etcd members one at a time" : ""
     print("Next: copy each role's directory to its machines\(restart), and run `meridian secrets continue`.")
