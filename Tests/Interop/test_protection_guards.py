@@ -105,7 +105,8 @@ def test_a_period_is_not_shortened_by_a_slip(sites, name, store, policy, tmp_pat
     assert "minutes or months" in sites.run("mesh", "apply", file, "--dry-run", code=1)
 
     ours, theirs = pty.openpty()
-    arguments = [BINARY, *command.split(), "--keep=1m", "--context=us"]
+    # A test run in the background has inherited that SIGINT is ignored.
+    arguments = ["env", "--default-signal=INT", BINARY, *command.split(), "--keep=1m", "--context=us"]
     with (
         open(ours) as terminal,
         subprocess.Popen(arguments, stderr=theirs, env=os.environ | sites.environment) as process,
