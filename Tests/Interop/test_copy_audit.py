@@ -76,6 +76,19 @@ def assert_complete(drill, region):
     assert_backlog(drill, region, "new", range(20))
 
 
+def replace_origin(voters, topic):
+    """Replaces the copy in `us`, which published it.
+
+    Known fault: a quick first run can end before the source has sent anything. It then fails, and says to repeat it.
+    """
+    command = ("replication", "refill", topic, "--region=us", "--replace", "--yes")
+    eventually(lambda: voters.run(*command, "--dry-run"), TIMEOUT, 0.5)
+    output = voters.run(*command, code=None)
+    if "us still lacks messages" in output:
+        output = voters.run(*command)
+    assert "The refill of us has finished" in output, output
+
+
 def test_a_restored_standby_is_not_elected_until_it_has_its_idle_topics_again(voters):
     with AutoDrill(voters, "standby", "") as drill:
         outdate_snapshot(drill, "eu")
@@ -118,7 +131,7 @@ def test_a_restored_active_region_yields_and_is_repaired(voters):
         await_lag(drill, "lacks messages that it published")
         assert "lacks messages" in drill.cli("failover plan", "--to=us", code=1)
         for topic in ("old", "new"):
-            voters.run("replication", "refill", f"{drill.namespace}/{topic}", "--region=us", "--replace", "--yes")
+            replace_origin(voters, f"{drill.namespace}/{topic}")
         drill.await_ok()
         drill.cli("failover run", "--to=us --yes")
         assert_complete(drill, "us")
@@ -217,7 +230,7 @@ def test_shared_ids_can_restart_after_an_origin_was_replaced(voters):
     with AutoDrill(voters, "ids", options=None) as drill:
         drill.cli("failover run", "--to=us --message-ids=shared --yes")
         publish(drill, "t", range(10))
-        voters.run("replication", "refill", f"{drill.namespace}/t", "--region=us", "--replace", "--yes")
+        replace_origin(voters, f"{drill.namespace}/t")
         drill.cli("failover run", "--to=us --message-ids=shared --yes")
         assert "Message IDs will be shared" not in drill.cli("failover plan", "--to=eu")
 

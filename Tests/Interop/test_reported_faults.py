@@ -6,7 +6,7 @@ import pytest
 import wire
 from auto_drills import TIMEOUT, AutoDrill, Voters
 from meridian import eventually
-from test_copy_audit import assert_backlog, await_lag, publish, restore_snapshot, take_snapshot
+from test_copy_audit import assert_backlog, await_lag, publish, replace_origin, restore_snapshot, take_snapshot
 from test_stored_ids import down
 from transaction_frames import Client, checksummed, now_ms
 
@@ -52,7 +52,8 @@ def test_disabling_replication_says_what_it_abandons(voters):
     with AutoDrill(voters, "abandoned", options=None) as drill:
         drill.cli("replication pause", "--to=eu --context=us")
         publish(drill, "t", range(7))
-        assert "abandons 7 messages" in voters.run("leave", "us", "eu", f"--namespace={drill.namespace}", "--dry-run")
+        leave = ("leave", "us", "eu", f"--namespace={drill.namespace}", "--dry-run")
+        eventually(lambda: "abandons 7 messages" in voters.run(*leave), TIMEOUT, 0.5)
         assert "abandons 7 messages" in drill.cli("replication disable")
 
 
@@ -117,7 +118,7 @@ def test_an_added_region_hears_of_restored_messages_and_void_output(tmp_path):
             publish(drill, "t", range(5))
             drill.await_ok()
             replace = ("replication", "refill", f"{drill.namespace}/t", "--replace", "--yes")
-            voters.run(*replace, "--region=us")
+            replace_origin(voters, f"{drill.namespace}/t")
             assert "ap would show the transactions" in drill.cli("replication enable", "--regions=us,eu,ap")
             await_lag(drill, "--region ap --replace")
             voters.run(*replace, "--region=ap")

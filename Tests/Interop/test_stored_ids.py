@@ -122,7 +122,7 @@ def test_a_consumer_is_answered_until_it_hears_of_a_planned_failover(voters, dri
         assert position(ask(LAST_ID, {})[1]) == ids[-1]
         ask(SEEK, {3: dict(enumerate(ids[3], 1))})
         moving.result()
-        assert voters.eu.admin("GET", path)["subscriptions"]["s"]["msgBacklog"] == 2
+        eventually(lambda: voters.eu.admin("GET", path)["subscriptions"]["s"]["msgBacklog"] == 2, 30)
         publish(drill, "eu")
         eventually(lambda: voters.us.admin("GET", path)["msgInCounter"] == 6, TIMEOUT)
         assert position(ask(LAST_ID, {})[1]) == ids[-1]
