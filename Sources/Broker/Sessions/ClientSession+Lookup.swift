@@ -137,7 +137,7 @@ extension ClientSession {
     send(ProtoBaseCommand(response))
   }
 
-  /// Nil also if no proxy would take the client to the topic's owner.
+  /// Nil if the client did not use it, or if no proxy would take the client to the topic's owner.
   private func sharedAddress(for topic: String) -> SharedAddress? {
     let shared: SharedAddressClients = SharedAddressClients(of: broker)
     guard let name = client?.used.serverName, client?.isProxied == true || shared.hasOneBroker else { return nil }
