@@ -77,16 +77,10 @@ def assert_complete(drill, region):
 
 
 def replace_origin(voters, topic):
-    """Replaces the copy in `us`, which published it.
-
-    Known fault: a quick first run can end before the source has sent anything. It then fails, and says to repeat it.
-    """
+    """Replaces the copy in `us`, which published it, once the topic has reached another region."""
     command = ("replication", "refill", topic, "--region=us", "--replace", "--yes")
     eventually(lambda: voters.run(*command, "--dry-run"), TIMEOUT, 0.5)
-    output = voters.run(*command, code=None)
-    if "us still lacks messages" in output:
-        output = voters.run(*command)
-    assert "The refill of us has finished" in output, output
+    assert "The refill of us has finished" in voters.run(*command)
 
 
 def test_a_restored_standby_is_not_elected_until_it_has_its_idle_topics_again(voters):
@@ -224,6 +218,16 @@ def test_a_namespace_that_is_newer_than_the_snapshot_is_reported(voters):
             for region in voters.regions:
                 assert_backlog(drill, region, topic, range(11))
         drill.await_ok()
+
+
+def test_a_replacement_ignores_what_the_deleted_copy_has_reported(voters):
+    """That report is late only now and then, so the replacement is repeated."""
+    with AutoDrill(voters, "again", options=None) as drill:
+        drill.cli("failover run", "--to=us --yes")
+        for turn in range(4):
+            publish(drill, f"t{turn}", range(5))
+            replace_origin(voters, f"{drill.namespace}/t{turn}")
+            assert_backlog(drill, "us", f"t{turn}", range(5))
 
 
 def test_shared_ids_can_restart_after_an_origin_was_replaced(voters):

@@ -269,17 +269,21 @@ final class RelayHost: TopicRelay, OwingSender, @unchecked Sendable {
       if marks == nil { table.marks[region]?.marks = [:] }
       inbox.note(reply.exchange.offers, from: region, orderID: marks == nil ? request.orderID : reply.exchange.orderID)
       refresh(now: .now())
+      var isSettled: Bool = true
       for lane in lanes.lanes(to: region) {
         let origin: OriginKey = lane.route.origin
-        lane.confirm(
-          marks?.watermark(of: origin) ?? Watermark(), of: incarnation, expected: expected[lane.route] ?? .earliest)
+        let watermark: Watermark = marks?.watermark(of: origin) ?? Watermark()
+        let assumed: Position = expected[lane.route] ?? .earliest
+        lane.confirm(watermark, of: incarnation, expected: assumed)
+        isSettled = isSettled && lane.state.isSettled(by: watermark, expected: assumed)
         if let acceptance = reply.exchange.acceptances.first(where: { $0.origin == origin }) {
           lane.open(acceptance, over: reply.link, on: reply.connection)
         }
       }
       // A broker that lacks the order may be a former owner, with a copy that has been replaced.
       let mayBeReplaced: Bool = rules.order?.topic != nil && rules.order?.region == region && marks != nil
-      lanes.checked(region, table, orderID: mayBeReplaced ? reply.exchange.orderID : request.orderID)
+      let lacksOrder: Bool = mayBeReplaced && reply.exchange.orderID != request.orderID
+      if isSettled { lanes.checked(region, table, orderID: lacksOrder ? 0 : request.orderID) }
     }
   }
 

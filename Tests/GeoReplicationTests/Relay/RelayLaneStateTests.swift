@@ -187,6 +187,16 @@ private struct Lane {
     #expect(lane.state.flow == .closed && lane.state.lastRead == .earliest)
   }
 
+  @Test func aLateMarkOfADeletedCopyTakesAnotherAnswer() {
+    var lane = Lane { ($0.orderID, $0.restores, $0.terms) = (9, true, nil) }
+    let expected = lane.state.place.delivered.position
+    lane.state.observe(mark(1 << 40), of: 2)
+    lane.state.confirm(Watermark(), of: 2, expected: expected)
+    #expect(!lane.state.isSettled(by: Watermark(), expected: expected))
+    lane.state.confirm(Watermark(), of: 2, expected: at(1 << 40))
+    #expect(lane.state.isSettled(by: Watermark(), expected: .earliest) && lane.state.lastRead == .earliest)
+  }
+
   @Test func entriesOfARestoredOriginAreNotMixed() {
     var sameSlot = Lane()
     sameSlot.state.observe(Watermark(position: at(6), storedAtMs: 9999), of: 2)

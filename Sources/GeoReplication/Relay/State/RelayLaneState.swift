@@ -175,6 +175,12 @@ struct RelayLaneState: Sendable {
     return true
   }
 
+  /// Whether an answer has tested all that the lane takes for delivered. It has not if a higher watermark arrived after the
+  /// request left, which may have come from a copy that was deleted since.
+  func isSettled(by watermark: Watermark, expected: Position) -> Bool {
+    place.delivered.position <= max(watermark.position, expected)
+  }
+
   /// The view replaces the trimmed log only for a destination that starts empty, and only while the log keeps the rest. Any
   /// other destination can hold keys whose deletions the view no longer has.
   mutating func noteView(through new: Position?) {
