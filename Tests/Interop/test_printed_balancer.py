@@ -1,5 +1,6 @@
 """Real HAProxy with the printed file, in front of mock regions whose health checks the tests control."""
 
+import concurrent.futures
 import contextlib
 import http.server
 import json
@@ -176,6 +177,20 @@ def test_one_missed_check_cuts_no_connection(mesh):
         proxy.misses = 1
     eventually(lambda: all(one.checks > count + 2 for one, count in zip(mesh.us, before, strict=True)), TIMEOUT)
     assert region_of(connection) == "us"
+
+
+def test_a_connection_waits_for_the_next_active_region(mesh):
+    mesh.activate([])
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        connection, before = pool.submit(mesh.connect), mesh.eu[0].checks
+        eventually(lambda: mesh.eu[0].checks > before + 8, TIMEOUT)
+        mesh.activate(mesh.eu)
+        assert [region_of(connection.result()), mesh.regions()] == ["eu", {"eu"}]
+    # It stays there when a stale region passes its check again, and is cut when its own region fails.
+    mesh.activate(mesh.us + mesh.eu)
+    assert region_of(connection.result()) == "eu"
+    mesh.activate(mesh.us)
+    assert region_of(connection.result()) == ""
 
 
 def test_without_an_active_region_a_connection_ends_in_a_way_that_clients_retry(mesh):

@@ -15,6 +15,14 @@ struct HAProxyFile {
     let backendSuffix: String
   }
 
+  /// One public host of the region whose backend is named `backend`.
+  private struct Server {
+    let backend: String
+    let name: String
+    let service: RegionHost.Endpoint
+    let web: RegionHost.Endpoint
+  }
+
   private static let adminSuffix: String = "-admin"
 
   let namespaces: [BalancedNamespace]
@@ -30,11 +38,21 @@ struct HAProxyFile {
       var choices: [String] = []
       for region in one.hosts.regions {
         var backend: String = "\(name)-\(Self.label(of: region))"
-        while [backend, backend + Self.adminSuffix].contains(where: { backends.contains("backend \($0)") }) {
-          backend += "_"
-        }
+        let taken: [String] = choices.flatMap { [$0, $0 + Self.adminSuffix] }
+        while taken.contains(backend) || taken.contains(backend + Self.adminSuffix) { backend += "_" }
         choices.append(backend)
-        backends += self.backends(named: backend, of: one, in: region, variable: "proc.\(name)")
+      }
+      let servers: [Server] = zip(one.hosts.regions, choices).flatMap { (region: String, backend: String) -> [Server] in
+        one.hosts.filter { $0.region == region }.enumerated().compactMap { (index: Int, host: RegionHost) -> Server? in
+          host.web.map {
+            let label: String = "\(backend.dropFirst(name.count + 1))-\(index + 1)"
+            return Server(backend: backend, name: label, service: host.service, web: $0)
+          }
+        }
+      }
+      for backend in choices {
+        backends += serviceBackend(backend, servers)
+        backends += adminBackend(backend, servers, of: one.namespace, variable: "proc.\(name)")
       }
       firstChoices += choices.prefix(1).map { "    set-var proc.\(name) str(\($0))" }
       for (endpoint, suffix) in [(one.service, ""), (one.admin, Self.adminSuffix)] as [(RegionHost.Endpoint?, String)] {
@@ -80,12 +98,11 @@ struct HAProxyFile {
   private func frontend(on port: Int, for entrances: [Entrance]) -> [String] {
     var (choosing, accepting, routing): ([String], [String], [String]) = ([], [], [])
     for entrance in entrances {
-      let isUp: String = "{ var(\(entrance.variable)),nbsrv gt 0 }"
+      let isUp: String = "{ \(Self.passingHosts(entrance.variable)) gt 0 }"
       let isMeant: String = entrances.count == 1 ? "" : " { req.ssl_sni -i \(entrance.address.host) }"
       for backend in entrance.choices {
-        choosing.append(
-          "    tcp-request content set-var(\(entrance.variable)) str(\(backend)) if !\(isUp) { nbsrv(\(backend)) gt 0 }"
-        )
+        let passes: String = "{ nbsrv(\(backend)\(Self.adminSuffix)) gt 0 }"
+        choosing.append("    tcp-request content set-var(\(entrance.variable)) str(\(backend)) if !\(isUp) \(passes)")
       }
       accepting.append("    tcp-request content accept if\(isMeant) \(isUp)")
       routing.append(
@@ -101,25 +118,38 @@ struct HAProxyFile {
     return [start, choosing, accepting, ["    tcp-request content accept if WAIT_END"], routing].flatMap { $0 }
   }
 
+  private func serviceBackend(_ name: String, _ servers: [Server]) -> [String] {
+    let start: [String] = [
+      "backend \(name)",
+      "    # Without a region, the closed port makes HAProxy try again each second, for longer than a client waits.",
+      "    retries 15",
+      "    option redispatch 1",
+      "    option abortonclose",
+    ]
+    let rows: [String] = servers.map {
+      "    server \($0.name) \($0.service.address) track \($0.backend)\(Self.adminSuffix)/\($0.name)"
+        + ($0.backend == name ? "" : " backup")
+    }
+    return start + rows + ["    server none 127.0.0.1:1 backup"]
+  }
+
   /// The admin ports are servers of their own, because `init-addr` does not cover the `addr` of a check.
-  private func backends(named name: String, of one: BalancedNamespace, in region: String, variable: String) -> [String]
+  private func adminBackend(_ name: String, _ servers: [Server], of namespace: NamespaceName, variable: String)
+    -> [String]
   {
-    var service: [String] = ["backend \(name)"]
-    var admin: [String] = [
+    let start: [String] = [
       "backend \(name)\(Self.adminSuffix)",
-      "    option httpchk GET \(SourceText.haproxyQuoted(AdminPath.failover(one.namespace, "active")))",
+      "    option httpchk GET \(SourceText.haproxyQuoted(AdminPath.failover(namespace, "active")))",
       "    http-check expect status 200",
       "    # Chooses this region if the chosen one is down, even while no client connects.",
-      "    http-check set-var(\(variable)) var(\(variable)),nbsrv,bool,iif(/,\(name)/),concat(,\(variable)),word(1,/)",
+      "    http-check set-var(\(variable)) \(Self.passingHosts(variable)),bool,iif(/,\(name)/),concat(,\(variable)),word(1,/)",
     ]
-    for (index, host) in one.hosts.filter({ $0.region == region }).enumerated() {
-      guard let web = host.web else { continue }
-      let server: String = "\(Self.label(of: region))-\(index + 1)"
-      service.append("    server \(server) \(host.service.address) track \(name)\(Self.adminSuffix)/\(server)")
-      admin.append("    server \(server) \(web.address) \(check(of: web))")
-    }
-    return service + admin
+    let own: [Server] = servers.filter { $0.backend == name }
+    return start + own.map { "    server \($0.name) \($0.web.address) \(check(of: $0.web))" }
   }
+
+  /// Counts in the admin backend of the chosen region, which has no backup servers.
+  private static func passingHosts(_ variable: String) -> String { "var(\(variable)),concat(\(adminSuffix)),nbsrv" }
 
   private func check(of web: RegionHost.Endpoint) -> String {
     guard web.scheme == "https", let trustFile else { return "check" }
