@@ -172,7 +172,8 @@ def test_set_clusters_reports_the_other_side(sites, shell):
     assert "eu still replicates namespace acme/x to us" in notes("us")
     shell("context remove eu")
     unchecked = notes("us,eu")
-    assert "one-sided" in unchecked and "HTTP 401" in unchecked and "meridian replication enable" in unchecked
+    assert "one-sided" in unchecked and "HTTP 401" in unchecked and "replication enable" not in unchecked
+    assert "in eu, with its own tools, run: namespaces set-clusters acme/x --clusters eu,us" in unchecked
     assert "meridian leave" in shell("clusters delete eu", code=1).stderr
 
 

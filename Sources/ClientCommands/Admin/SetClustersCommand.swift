@@ -63,7 +63,8 @@ struct SetClustersCommand: AdminVerb {
       guard let region else { return .unknown("there is no context \(name)") }
       return await Self.ask(region, named: name, path)
     }
-    return change.notices(Dictionary(zip(asked, remotes)) { $1 })
+    return change.notices(
+      Dictionary(zip(asked, remotes)) { $1 }, withoutContext: Set(known).subtracting(configured.keys))
   }
 
   /// The regions of the local mesh if `here` is one of them, or else the stored contexts. Environment variables are not
@@ -101,7 +102,11 @@ struct SetClustersCommand: AdminVerb {
       remote = .clusters(try await client.get(path, as: [String].self))
     } catch {
       if case .credentials = error { return .unknown("the credentials of its context cannot be loaded") }
-      guard let status = error.status else { return .unknown("\(source) is unreachable") }
+      if case .timeout = error {
+        return .unknown("\(source) did not answer within \(checkTimeout.components.seconds) s")
+      }
+      if case .unreachable(_, let reason) = error { return .unknown("\(source) is unreachable: \(reason)") }
+      guard let status = error.status else { return .unknown("\(source) gave an invalid answer") }
       guard status == 404, error.code != .routeNotFound else { return .unknown("\(source) returned HTTP \(status)") }
       remote = .namespaceMissing
     }

@@ -29,14 +29,24 @@ package struct OneSidedChange: Sendable {
   package var affected: [String] { before.union(after).subtracting([local]).sorted() }
 
   /// Messages for the operator, ending with the remedies; empty if all regions agree.
-  package func notices(_ remotes: [String: Remote]) -> [String] {
+  ///
+  /// - Parameter withoutContext: regions that `meridian replication` cannot change, such as those of Apache Pulsar.
+  package func notices(_ remotes: [String: Remote], withoutContext: Set<String> = []) -> [String] {
     var notices: [String] = []
     var (needsEnable, needsDisable) = (false, [String]())
     for region in Set(affected).union(remotes.keys).subtracting([local]).sorted() {
       let isListed = after.contains(region)
       guard let notice = notice(region, remotes[region] ?? .unknown("no address is known")) else { continue }
       notices.append(notice)
-      if isListed { needsEnable = true } else { needsDisable.append(region) }
+      if withoutContext.contains(region) {
+        let clusters: String = (isListed ? after.union([local]).sorted() : [region]).joined(separator: ",")
+        notices.append(
+          "in \(region), with its own tools, run: namespaces set-clusters \(namespace) --clusters \(clusters)")
+      } else if isListed {
+        needsEnable = true
+      } else {
+        needsDisable.append(region)
+      }
     }
     if needsEnable {
       let regions = ([local] + after.subtracting([local]).sorted()).joined(separator: ",")

@@ -23,6 +23,14 @@ import Testing
     #expect(notices.last?.hasSuffix("meridian replication enable a/b --regions us,eu") == true)
   }
 
+  @Test func aRegionWithoutAContextIsChangedWithItsOwnTools() {
+    for (change, clusters) in [(added, "eu,us"), (removed, "eu")] {
+      let notices = change.notices(["eu": .unknown("down")], withoutContext: ["eu"])
+      #expect(
+        notices.dropFirst() == ["in eu, with its own tools, run: namespaces set-clusters a/b --clusters \(clusters)"])
+    }
+  }
+
   @Test func aRegionThatStillSendsIsReportedEvenIfItWasNeverListed() {
     let notices = removed.notices(["eu": .clusters(["eu", "us"]), "ap": .clusters(["ap", "us"])])
     #expect(
