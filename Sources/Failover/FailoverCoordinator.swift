@@ -21,6 +21,8 @@ package struct FailoverCoordinator: Sendable {
     package var messageIDs: MessageIDChoice?
     /// How long the regions may be compared for a series of message IDs before clients are stopped; nil for no limit.
     package var comparisonTimeLimit: Duration?
+    /// Who starts the failover and why, as a clause for the history.
+    package var origin: String?
 
     package init() {}
   }

@@ -3,10 +3,11 @@ import Catalog
 /// The state machine of a failover. Each function returns a record that is greater than this one, or equal to it.
 extension NamespaceHome {
   /// Starts a failover, or keeps the one to `target` that is in progress.
-  package func beginning(to target: String, nowMs: Int64) -> NamespaceHome {
+  package func beginning(to target: String, nowMs: Int64, origin: String? = nil) -> NamespaceHome {
     guard transition?.to != target else { return self }
     return revised {
       $0.transition = Transition(to: target, step: .draining, sinceMs: nowMs)
+      $0.transition?.origin = origin
       $0.sharedIDs?.change = nil
     }
   }

@@ -24,6 +24,13 @@ struct PlannedMove: Sendable {
   }
 
   private var local: String { broker.policies.localCluster }
+  private var origin: String {
+    switch kind {
+    case .migration: "an operator marked \(local) as migrated"
+    case .failback: "\(local) failed back, because \(target) has been healthy for ten minutes"
+    case .departure(let reason): "\(local) moved the clients, because \(reason.explanation)"
+    }
+  }
   private var coordinator: FailoverCoordinator { LinkedFailover(broker: broker).coordinator(namespace, target: target) }
 
   /// Throws a ``FailoverError`` with the problems that ``Readiness`` finds. No client is disturbed.
@@ -51,7 +58,7 @@ struct PlannedMove: Sendable {
 
   private func coordinate(_ address: BrokerAddress?) async throws {
     var (coordinator, options): (FailoverCoordinator, FailoverCoordinator.Options) = (coordinator, .init())
-    options.address = address
+    (options.address, options.origin) = (address, origin)
     // Only a failback leaves a region that can go on serving meanwhile.
     options.comparisonTimeLimit = kind == .failback ? .seconds(10) : .zero
     coordinator.onEvent = { if $0 == .activating { try await recheck() } }

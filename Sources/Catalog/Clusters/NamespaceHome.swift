@@ -20,8 +20,17 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     /// With automatic failover, the term in which the drained region has decided to hand over. From then on, only the
     /// voters end the failover.
     package var handoverTerm: Int64?
+    /// Who started it and why, as a clause for the history. Nil from an earlier release.
+    package var origin: String?
 
     package init(to: String, step: Step, sinceMs: Int64) { (self.to, self.step, self.sinceMs) = (to, step, sinceMs) }
+
+    /// Ignores ``origin``: an earlier release drops it, and its copy must still be the same record.
+    package static func == (a: Transition, b: Transition) -> Bool {
+      a.to == b.to && a.step == b.step && a.sinceMs == b.sinceMs && a.handoverTerm == b.handoverTerm
+    }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(sinceMs) }
   }
 
   /// What happens to the messages that a forced failover left behind.
@@ -135,6 +144,7 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
       try require(NamespaceName.isValidPart(name), "\(name.shown) is not a region name")
     }
     try require(takeover?.losslessIn?.utf8.count ?? 0 <= 20, "the incarnation is too long")
+    try require(transition?.origin?.utf8.count ?? 0 <= 1000, "the origin of the failover is too long")
     if let rule = sharedIDs?.fault(in: self) { try require(false, rule) }
     guard let region else {
       return try require(takeover == nil && address == nil, "a takeover or an address requires an active region")

@@ -2,7 +2,7 @@
 package enum MoveReason: String, Codable, Sendable {
   case shutdown, deadAddress
 
-  var explanation: String {
+  package var explanation: String {
     switch self {
     case .shutdown: "its last broker is stopping"
     case .deadAddress: "its public address does not answer"

@@ -13,9 +13,13 @@ package struct AutoFailoverState: Codable, Hashable, Sendable {
     /// Nil unless the decision is about a move.
     package var cause: ElectionCause?
 
-    /// - Parameter isHeld: whether the other regions hold back this voter's late messages.
-    package init(_ decision: ElectionDecision, atMs: Int64, isHeld: Bool = false) {
+    /// - Parameters:
+    ///   - isHeld: whether the other regions hold back this voter's late messages.
+    ///   - origin: who started the planned failover, and why. The voters only know that it is planned.
+    package init(_ decision: ElectionDecision, atMs: Int64, isHeld: Bool = false, origin: String? = nil) {
       (self.atMs, kind, text, cause) = (atMs, decision.kind, decision.description, decision.cause)
+      let general: String = ElectionCause.planned.explanation
+      if let origin, text.hasSuffix(general) { text = String(text.dropLast(general.count)) + origin }
       if isHeld, case .elected = decision { text += "; this ends the hold on its messages" }
     }
   }

@@ -86,7 +86,8 @@ struct FailoverSteps: Sendable {
     case .cancel: return cancel()
     case .prepare: return handover?.preparation
     case .sendSchemas:
-      var next: NamespaceHome = home.beginning(to: course.target, nowMs: nowMs).planning(course.change)
+      var next: NamespaceHome = home.beginning(to: course.target, nowMs: nowMs, origin: course.options.origin)
+        .planning(course.change)
       // An elected target decides by itself, and may not learn of the active region's mark or of a failed comparison.
       if handover != nil, case .renumbered(let reason) = ids, reason != .notChosen { next = next.noting(reason) }
       planned = next
@@ -124,7 +125,7 @@ struct FailoverSteps: Sendable {
   /// The region that could end a failover in progress stores the record first.
   private mutating func begin(nowMs: Int64) -> FailoverStepAction? {
     let base: NamespaceHome = home
-    home = base.beginning(to: course.target, nowMs: nowMs)
+    home = base.beginning(to: course.target, nowMs: nowMs, origin: course.options.origin)
     switch course.kind {
     case .manual:
       home = home.planning(course.change)

@@ -97,6 +97,7 @@ package struct FailoverOperation: MeshOperation {
     var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
     (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
     (options.acceptsLoss, options.overrules, options.messageIDs) = (acceptsLoss, overrules, messageIDs)
+    options.origin = "an operator ordered a \(isForced ? "forced" : "planned") failover"
     let clients: MovedClients = try await MovedClients(leavingIn: plan, mesh)
     let outcome: FailoverCoordinator.Outcome
     do {

@@ -26,6 +26,7 @@ struct OrderedHandover: Sendable {
       var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
       (options.isForced, options.address, options.messageIDs) = (true, stored?.address, stored?.messageIds)
       (options.holds, options.acceptsLoss) = (stored?.holds == true, stored?.acceptsLoss == true)
+      options.origin = "an operator ordered a forced failover"
       _ = try await coordinator.run(to: local, options)
     } catch {
       broker.logger.warning(

@@ -12,6 +12,8 @@ package final class DecisionJournal: Sendable {
 
   private struct State {
     var decisions: [NamespaceName: [AutoFailoverState.Decision]]
+    /// Of the planned failover that this voter has seen last. The record has lost it when the winner has taken over.
+    var origins: [NamespaceName: String] = [:]
     var unsaved: Set<NamespaceName> = []
     var isSaving: Bool = false
   }
@@ -38,13 +40,24 @@ package final class DecisionJournal: Sendable {
     state.withLockedValue { $0.decisions[namespace] ?? [] }
   }
 
-  func add(_ decision: ElectionDecision, in namespace: NamespaceName, isHeld: Bool = false) {
+  /// - Parameter move: the failover in progress.
+  func add(
+    _ decision: ElectionDecision, in namespace: NamespaceName, isHeld: Bool, move: NamespaceHome.Transition?
+  ) {
+    let origin: String? = state.withLockedValue { state in
+      if case .promoted = decision { return state.origins.removeValue(forKey: namespace) ?? move?.origin }
+      if decision.cause != nil { state.origins[namespace] = move?.origin }
+      return move?.origin
+    }
     let entry: AutoFailoverState.Decision = AutoFailoverState.Decision(
-      decision, atMs: WallClock.nowMs(), isHeld: isHeld)
+      decision, atMs: WallClock.nowMs(), isHeld: isHeld, origin: origin)
     change(namespace) { Array((($0 ?? []) + [entry]).suffix(Self.length)) }
   }
 
-  func remove(_ namespace: NamespaceName) { change(namespace) { _ in nil } }
+  func remove(_ namespace: NamespaceName) {
+    state.withLockedValue { $0.origins[namespace] = nil }
+    change(namespace) { _ in nil }
+  }
 
   private func change(
     _ namespace: NamespaceName, _ next: ([AutoFailoverState.Decision]?) -> [AutoFailoverState.Decision]?

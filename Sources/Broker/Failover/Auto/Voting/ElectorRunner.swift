@@ -214,7 +214,8 @@ final class ElectorRunner: @unchecked Sendable {
     }
     let isHeld: Bool =
       vote.mandate.needsLease && vote.mandate.home.heldRegions.contains(parts.context.policies.localCluster)
-    journal.add(decision, in: namespace, isHeld: isHeld)
+    let home: NamespaceHome = parts.context.policies.cachedPolicies(for: namespace)?.home ?? vote.mandate.home
+    journal.add(decision, in: namespace, isHeld: isHeld, move: home.transition ?? vote.mandate.home.transition)
   }
 
   private func enqueue(_ write: Write) {
