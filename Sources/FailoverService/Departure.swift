@@ -7,6 +7,11 @@ import MeshHealth
 
 /// Moves a namespace to whichever standby is ready, because this region stops or its clients cannot reach it.
 struct Departure: Sendable {
+  enum Outcome: Sendable {
+    case moved(to: String)
+    case stayed(reason: String)
+  }
+
   let reason: MoveReason
   let broker: Broker
   let reports: (any MeshReporting)?
@@ -29,12 +34,13 @@ struct Departure: Sendable {
   /// The namespaces that may move.
   var namespaces: [NamespaceName] { broker.heldMandates.filter { $0.value.policy.mode == .enforcing }.keys.sorted() }
 
-  /// The outcome is among the namespace's decisions.
-  func move(_ namespace: NamespaceName) async {
+  /// Each attempt is among the namespace's decisions.
+  func move(_ namespace: NamespaceName) async -> Outcome {
     guard let mandate = broker.votes.vote(of: namespace)?.mandate,
       broker.resolver.home(of: namespace).transition == nil,
       mandate.holder == broker.policies.localCluster
-    else { return }
+    else { return .stayed(reason: "another failover is in progress") }
+    var problems: [String] = []
     for standby in mandate.eligibleStandbys {
       let move: PlannedMove = PlannedMove(namespace, to: standby, .departure(reason), broker, reports)
       do {
@@ -42,13 +48,18 @@ struct Departure: Sendable {
         try await move.requireReady()
       } catch {
         await report(error, standby, namespace)
+        problems.append("\(error)")
         continue
       }
-      guard !Task.isCancelled else { return }
+      guard !Task.isCancelled else { return .stayed(reason: "the checks took too long") }
       await broker.elector.report(.moving(to: standby, reason), in: namespace)
-      do { try await move.run() } catch { await report(error, standby, namespace) }
-      return
+      do { try await move.run() } catch {
+        await report(error, standby, namespace)
+        return .stayed(reason: "\(error)")
+      }
+      return .moved(to: standby)
     }
+    return .stayed(reason: problems.isEmpty ? "no standby is eligible" : problems.joined(separator: "; "))
   }
 
   private func requireSupport(of mandate: NamespaceMandate, _ namespace: NamespaceName) throws {

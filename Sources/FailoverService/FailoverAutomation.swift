@@ -58,9 +58,7 @@ package final class FailoverAutomation: Sendable {
   /// Call it before anything else is stopped.
   package func handOver() async {
     broker.elector.note { $0.isStopping = true }
-    guard broker.configuration.failoverOnShutdown, !broker.configuration.isWitness,
-      broker.votes.all.values.contains(where: { $0.mandate.policy.mode == .enforcing })
-    else { return }
+    guard !broker.configuration.isWitness else { return }
     await ShutdownHandover(broker, reports).run()
   }
 
