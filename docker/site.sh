@@ -26,7 +26,8 @@
 #   docker/site.sh replace host OLD [NEW]   set up the members of a lost host on an empty one
 #   docker/site.sh roll                  check the settings, and replace one container at a time, e.g. for an upgrade
 #   docker/site.sh upgrade-etcd FILE     back up the site to FILE, and upgrade etcd from 3.4 to 3.5, which cannot be undone
-#   docker/site.sh down [-v]             stop the site; -v also deletes its data, keys and settings
+#   docker/site.sh down [-v]             hand the namespaces over, and stop the site; -v also deletes its data, keys and settings
+#   docker/site.sh stop | start          stop or start only this host's containers, as meridian-site@.service does in a reboot
 #   docker/site.sh compose ARGUMENTS     run any Compose command, e.g. compose logs broker-1
 #
 # The settings are saved in site/site.env, and the operator's credentials in site/credentials. `up` and `roll` also save the
@@ -40,6 +41,7 @@ set -euo pipefail
 . "$docker_dir/layout.sh"
 . "$docker_dir/members.sh"
 . "$docker_dir/hosts.sh"
+. "$docker_dir/stop.sh"
 
 site_dir=${SITE_DIR:-$(dirname "$docker_dir")/site}
 [[ $site_dir == /* ]] || site_dir=$PWD/$site_dir
@@ -141,27 +143,6 @@ require_images() {
   require_image "$image"
   choose_tools_image "$tools_image"
   require_image "$tools_image"
-}
-
-stop_site() { # flags of `down`...
-  local host member
-  if [ $# -gt 0 ]; then require_all_hosts; else survey_hosts; fi
-  # The last broker needs the other hosts' bookies and etcd to hand its namespaces over.
-  [[ $layout != *@* ]] || for member in $(members broker); do if_reachable remove_container "$member"; done
-  for host in $(hosts | tail -n +2) "$address"; do
-    if is_reachable "$host"; then on "$host" stop_host "$@"; fi
-  done
-  [ -z "$unreachable" ] || fail "failed to reach$unreachable, whose containers may still run"
-}
-
-stop_host() { # flags of `down`...
-  stop_cluster "$region" "$@"
-  [ $# -gt 0 ] || return 0
-  # Removed members can have left volumes.
-  docker volume ls -q -f "label=com.docker.compose.project=$(project "$region")" | xargs -r docker volume rm >/dev/null
-  rm -rf "$settings" "$site_dir"/{broker-metrics,restored-broker,restored-bookie}.conf "$site_dir"/{credentials,prometheus,compose.yaml}
-  rm -f "$site_dir"/{broker,bookie,proxy,witness}.env
-  echo "$region: data, keys and settings deleted"
 }
 
 configure_prometheus() { write_prometheus_config "$site_dir/prometheus" "$region" "$(setting RUNBOOK_URL)"; }
@@ -435,6 +416,11 @@ case $command in
     case "$*" in "" | -v | --volumes) ;; *) usage_error "down expects -v or no arguments" ;; esac
     load
     stop_site "$@"
+    ;;
+  stop | start)
+    [ $# -eq 0 ] || usage_error "$command expects no arguments; for one member, use compose $command MEMBER"
+    load
+    if [ "$command" = stop ]; then stop_containers; else resume_containers; fi
     ;;
   compose)
     load

@@ -84,6 +84,8 @@ def test_regions_that_stop_in_turn_hand_over(voters):
                 state = drill.state(active)
                 assert state["dampedForMs"] == 0 and left not in state["eligibleStandbys"], state
                 assert "takeover" not in state["home"], "the region was drained"
+                logged = f"outcome=handed over to {active} [FailoverService] handover before stopping"
+                assert logged in (voters[left].directory / "log").read_text(), "docker/site.sh prints this line"
             drill.await_settled(active)
         drill.since = begun
         assert not any(figures.duplicates for figures in drill.finish("two clean stops", active))
@@ -207,6 +209,7 @@ def test_a_standby_that_was_restored_from_a_copy_is_not_eligible(tmp_path):
         publish(drill, voters.us, 10)
         with drill.stopped("us"):
             shutil.copytree(data, copy)
+        assert "not handed over: failoverOnShutdown is false" in (voters.us.directory / "log").read_text()
         drill.await_settled("us")
         publish(drill, voters.us, 20)
         drill.cli("failover run", "--to=eu --yes")
