@@ -23,8 +23,13 @@ package struct Elector<Home: ElectedHome>: Sendable {
   ///   - run: a random number for this start.
   ///   - stored: read after the previous elector of this voter has lost the ability to write. A vote that is not well
   ///     formed counts as lost.
-  package init(name: String, run: UInt64, stored: [String: StoredVote<Home>], leadsUntil: BootTime, now: BootTime) {
+  ///   - wallClockMs: carries the damping over a restart. Nil if the boot time does not start again.
+  package init(
+    name: String, run: UInt64, stored: [String: StoredVote<Home>], leadsUntil: BootTime, now: BootTime,
+    wallClockMs: Int64? = nil
+  ) {
     (site, seats, self.leadsUntil) = (Site(name: name, run: run, now: now), Seats(run: run), leadsUntil)
+    if let wallClockMs { site.wallClockZero = now + -wallClockMs }
     for (namespace, vote) in stored where vote.isWellFormed && vote.mandate.policy.voters.contains(name) {
       seats.add(vote, for: namespace, &site)
     }
@@ -36,6 +41,9 @@ package struct Elector<Home: ElectedHome>: Sendable {
 
   /// The other voters that do not answer.
   package var silentVoters: Set<String> { Set(site.peers.filter { !$0.value.condition.isAnswering }.keys) }
+
+  /// Whether this region waits for the other voters' votes: see ``ElectionEvent/rejoin(namespace:_:)``.
+  package func isRejoining(_ namespace: String) -> Bool { enrolment.isOrdered(namespace) }
 
   package func status(of namespace: String) -> ElectionStatus<Home>? {
     guard let voter = seats.all[namespace]?.voter else { return nil }
@@ -66,6 +74,9 @@ package struct Elector<Home: ElectedHome>: Sendable {
       for (namespace, report) in reports where isLeading {
         seats.visit(namespace, &site) { seat, site in seat.holder?.take(report, &seat.voter, &site) }
       }
+    case .rejoin(let namespace, let policy):
+      site.namespace = namespace
+      if isLeading, seats.all[namespace] == nil, ElectionLimits.allows(namespace) { enrolment.rejoin(policy, &site) }
     case .command(let namespace, let command):
       site.namespace = namespace
       if let refusal = isLeading ? obey(command, in: namespace) : .notLeader { site.audit(.refused(refusal)) }
@@ -151,6 +162,7 @@ package struct Elector<Home: ElectedHome>: Sendable {
   }
 
   private mutating func install(_ vote: StoredVote<Home>, for namespace: String) {
+    enrolment.end(namespace)
     seats.add(vote, for: namespace, &site)
     site.outbox.store(vote, for: namespace)
   }

@@ -99,7 +99,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
         + "failback \(policy.failsBack ? "on" : "off"): an operator ordered it"
     case .leaseLifted: "serves without a lease: a majority knows that failover is no longer automatic"
     case .forgotten: "deleted its vote: an operator disabled automatic failover"
-    case .enrolled(let term): "enrolled in term \(term): it had no vote, and both regions sent theirs"
+    case .enrolled(let term): "enrolled in term \(term): it had no vote, and both other voters sent theirs"
     case .voteLost(let holder): "stays out of the elections: it has no vote, and \(holder) counts it as a voter"
     case .ordered(let cause): "stands for election: \(cause.explanation)"
     case .voted(let region, let term, let cause): "voted for \(region) in term \(term): \(cause.explanation)"

@@ -15,6 +15,8 @@ package enum ElectionEvent<Home: ElectedHome>: Sendable {
   case leaving
   /// In order. What they change is claimed in one renewal.
   case reports([(namespace: String, report: ElectionReport<Home>)])
+  /// An operator has ordered a standby without a vote to ask the other voters for theirs. Repeat it until it has one.
+  case rejoin(namespace: String, ElectionPolicy)
   /// Answered by a decision, which is ``ElectionDecision/refused(_:)`` if the command has no effect.
   case command(namespace: String, ElectionCommand<Home>)
 

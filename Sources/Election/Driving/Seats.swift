@@ -12,7 +12,7 @@ struct Seats<Home: ElectedHome>: Sendable {
       site.peers[peer] = Peer(run: site.run, now: site.now)
     }
     remove(namespace, &site)
-    all[namespace] = Seat(vote, now: site.now)
+    all[namespace] = Seat(vote, site)
     agenda.set(namespace, to: site.now)
   }
 

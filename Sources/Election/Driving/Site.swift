@@ -3,6 +3,8 @@ struct Site<Home: ElectedHome>: Sendable {
   let name: String
   let run: UInt64
   var now: BootTime
+  /// When the wall clock showed 0. Nothing that is needed for safety depends on it.
+  var wallClockZero: BootTime = BootTime(milliseconds: 0)
   var peers: [String: Peer] = [:]
   var outbox: Outbox<Home> = Outbox()
   var sickSince: BootTime?

@@ -33,6 +33,7 @@ extension Mandate {
 extension StoredVote {
   package var isWellFormed: Bool {
     mandate.isWellFormed && ElectionLimits.allows(promised) && promised >= mandate.version.term
+      && ElectionLimits.allows(dampedSinceMs ?? 0)
   }
 }
 

@@ -4,7 +4,7 @@ package struct Damping: Codable, Hashable, Sendable {
 
   /// The automatic moves since the namespace was last calm.
   package private(set) var moves: Int = 0
-  /// Cleared by the holder after the interval, so that a voter that restarts later does not wait again.
+  /// Cleared by the holder after the interval, so that a voter that hears of the move later does not wait.
   package private(set) var isWaiting: Bool = false
 
   private var interval: Milliseconds { ElectionTiming.damping << Milliseconds(max(moves - 1, 0)) }

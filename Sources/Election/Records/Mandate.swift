@@ -92,6 +92,8 @@ package struct StoredVote<Home: ElectedHome>: Codable, Equatable, Sendable {
   /// The voter supports no earlier term. A region sends this with its confirmations: see ``Permit/counts(_:promised:)``.
   package internal(set) var promised: Term
   package internal(set) var mandate: Mandate<Home>
+  /// When this voter first saw the mandate's damping, by its wall clock.
+  package internal(set) var dampedSinceMs: Int64?
 }
 
 extension StoredVote {

@@ -5,7 +5,7 @@ struct Seat<Home: ElectedHome>: Sendable {
   private var candidate: Candidate<Home> = Candidate()
   private var claimed: MandateVersion?
 
-  init(_ stored: StoredVote<Home>, now: BootTime) { voter = Voter(stored, now: now) }
+  init(_ stored: StoredVote<Home>, _ site: Site<Home>) { voter = Voter(stored, site) }
 
   /// Before each event. A holder's own vote is promised to it for as long as a broker may use its lease.
   mutating func prepare(_ site: Site<Home>) {
@@ -33,8 +33,12 @@ struct Seat<Home: ElectedHome>: Sendable {
       candidate.hear(of: vote.promised)
       if vote.mandate.version < voter.mandate.version { site.tell(sender, .news(voter.stored)) }
     case .enrol(let run):
-      // The witness may have voted for this region and forgotten it.
+      // The sender may have voted for this region and forgotten it.
       candidate.withdraw()
+      // A region has also forgotten its copies, on which the other standby's eligibility can rest.
+      for standby in voter.mandate.policy.regions where sender != voter.mandate.policy.witness {
+        holder?.take(.incomplete(standby: standby), &voter, &site)
+      }
       site.tell(sender, .enrolment(run: run, voter.stored))
     case .enrolment: break
     }

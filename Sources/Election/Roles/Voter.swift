@@ -7,9 +7,10 @@ struct Voter<Home: ElectedHome>: Sendable {
   private var favourite: (region: String, until: BootTime)?
 
   /// Promises are not stored, so a voter that starts assumes that it has just made one.
-  init(_ stored: StoredVote<Home>, now: BootTime) {
-    (self.stored, dampingSeen) = (stored, now)
-    ownPromiseEnd = now + ElectionTiming.promise
+  init(_ stored: StoredVote<Home>, _ site: Site<Home>) {
+    self.stored = stored
+    dampingSeen = stored.dampedSinceMs.map { min(site.wallClockZero + $0, site.now) } ?? site.now
+    ownPromiseEnd = site.now + ElectionTiming.promise
   }
 
   var mandate: Mandate<Home> { stored.mandate }
@@ -45,7 +46,10 @@ struct Voter<Home: ElectedHome>: Sendable {
   mutating func learn(_ other: Mandate<Home>, _ site: inout Site<Home>) {
     guard other.version > mandate.version else { return }
     if other.version.term > mandate.version.term { support(other.holder, in: other.version.term, &site) }
-    if other.damping != mandate.damping { dampingSeen = site.now }
+    if other.damping != mandate.damping {
+      dampingSeen = site.now
+      stored.dampedSinceMs = other.damping.moves > 0 ? max(site.now - site.wallClockZero, 0) : nil
+    }
     stored.mandate = other
   }
 

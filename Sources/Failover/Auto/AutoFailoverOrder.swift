@@ -28,6 +28,8 @@ package struct AutoFailoverOrder: Codable, Hashable, Sendable {
   package var afterTerm: Term?
   /// For `handOver`: a planned failover has drained the region. The region checks this itself.
   package var isDrained: Bool?
+  /// For `configure`: the voter is a standby without a vote, and asks the other voters of `policy` for theirs.
+  package var rejoins: Bool?
   /// For `takeOver`: the standby need not be eligible.
   package var acceptsLoss: Bool?
   /// For `prepare`: whether to hold back the messages that are left behind.

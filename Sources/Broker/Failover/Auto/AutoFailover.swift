@@ -39,6 +39,7 @@ package struct AutoFailover: Sendable {
       command = .enable(mandate)
     case .configure:
       let policy: ElectionPolicy = try field(order.policy, "policy")
+      guard order.rejoins != true else { return try await rejoin(policy, in: namespace) }
       try await requireFit(policy, namespace)
       command = .configure(policy)
     case .handOver:
@@ -109,6 +110,18 @@ package struct AutoFailover: Sendable {
     try await broker.policies.requireFit(namespace, for: policy)
     // A command that does not ask the voters may be moving the namespace.
     if !mandate.needsLease { try requireSettled(await storedHome(of: namespace), in: local, namespace) }
+  }
+
+  private func rejoin(_ policy: ElectionPolicy, in namespace: NamespaceName) async throws -> ElectionDecision.Refusal? {
+    guard policy.isWellFormed, policy.voters.allSatisfy(NamespaceName.isValidPart), policy.mode != .off else {
+      return .invalid
+    }
+    guard !isWitness, policy.regions.contains(local) else { return .notStandby }
+    for voter in policy.voters where voter != local { try await requireElections(in: voter) }
+    try await broker.policies.requireFit(namespace, for: policy)
+    try broker.failover.requireAddress()
+    try await broker.elector.rejoin(policy, in: namespace)
+    return nil
   }
 
   private func requireSettled(_ home: NamespaceHome, in region: String, _ namespace: NamespaceName) throws(PolicyError)

@@ -115,7 +115,7 @@ final class StandbyWatch: Sendable {
       await broker.elector.report(.lagging(standby: standby.region), in: standby.namespace)
     }
     for standby in review.voteless {
-      explain(standby, "it has no vote: disable automatic failover and enable it again")
+      explain(standby, "it has no vote: see `meridian lag`")
     }
     for standby in findings.stalled.filter(roster.contains).sorted() {
       await broker.elector.report(.stalled(standby: standby.region), in: standby.namespace)

@@ -13,6 +13,7 @@ struct ElectionAdmission: Sendable {
     /// The regions that a residency rule excludes.
     var denied: Set<String> = []
     var home: NamespaceHome = NamespaceHome()
+    var isRejoining: Bool = false
   }
 
   /// How many namespaces one region may offer to a witness before their other region has confirmed them.
@@ -32,6 +33,7 @@ struct ElectionAdmission: Sendable {
     if let vote = facts.vote, !vote.isLost {
       return mandate.holder == vote.mandate.holder || !facts.denied.contains(mandate.holder)
     }
+    if facts.isRejoining { return !facts.denied.contains(mandate.holder) }
     let regions: [String] = mandate.policy.regions
     guard isWitness, mandate.policy.witness == local, regions.contains(sender), regions.allSatisfy(isJoined) else {
       return false

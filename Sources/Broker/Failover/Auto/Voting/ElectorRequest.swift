@@ -13,7 +13,8 @@ package enum ElectorRequest: Codable, Sendable {
 
   /// - Parameter sender: the region that the link has proven.
   case message(VoterMessage, sender: String)
-  case command(ElectionCommand<NamespaceHome>, namespace: NamespaceName)
+  /// - Parameter rejoins: see ``AutoFailoverOrder/rejoins``.
+  case command(ElectionCommand<NamespaceHome>, namespace: NamespaceName, rejoins: Bool? = nil)
   case report(ElectionReport<NamespaceHome>, namespace: NamespaceName)
   /// Of one namespace, or of all.
   case states(namespace: NamespaceName?)

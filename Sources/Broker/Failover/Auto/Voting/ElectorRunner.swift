@@ -53,7 +53,7 @@ final class ElectorRunner: @unchecked Sendable {
     elector = Elector(
       name: context.policies.localCluster, run: Chance.number(in: 1...UInt64(ElectionLimits.number)),
       stored: Dictionary(uniqueKeysWithValues: entries.map { ($0.key.description, $0.value.vote) }),
-      leadsUntil: .distantFuture, now: .now())
+      leadsUntil: .distantFuture, now: .now(), wallClockMs: WallClock.nowMs())
     changedVotes = Set(context.votes.all.keys)
   }
 
@@ -176,6 +176,7 @@ final class ElectorRunner: @unchecked Sendable {
     let stored: NamespaceVote? = context.votes.vote(of: namespace)
     var facts: ElectionAdmission.Facts = ElectionAdmission.Facts(
       vote: elector.status(of: namespace.description)?.vote ?? (stored?.isLost == true ? stored : nil))
+    facts.isRejoining = elector.isRejoining(namespace.description)
     guard let policies = context.policies.cachedPolicies(for: namespace) else { return facts }
     (facts.regions, facts.home) = (policies.replicationClusters, policies.home ?? NamespaceHome())
     facts.denied = context.policies.cachedLimits(for: namespace).denied.union(policies.residencyDeny)
@@ -255,7 +256,7 @@ final class ElectorRunner: @unchecked Sendable {
       ))
   }
 
-  /// The elector does not know the namespace, and would take any mandate for it. The only ways out turn elections off.
+  /// The elector does not know the namespace, and would take any mandate for it. The commands that it obeys turn elections off.
   private func obey(
     _ command: ElectionCommand<NamespaceHome>, in namespace: NamespaceName, withLost mandate: NamespaceMandate,
     _ answer: EventLoopPromise<ElectionDecision>

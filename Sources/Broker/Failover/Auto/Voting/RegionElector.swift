@@ -89,6 +89,11 @@ package final class RegionElector: Sendable {
     return decision
   }
 
+  /// See ``ElectionEvent/rejoin(namespace:_:)``.
+  package func rejoin(_ policy: ElectionPolicy, in namespace: NamespaceName) async throws {
+    _ = try await ask(.command(.configure(policy), namespace: namespace, rejoins: true))
+  }
+
   /// A report can be lost, so its sender repeats it while it matters.
   package func report(_ report: ElectionReport<NamespaceHome>, in namespace: NamespaceName) async {
     await context.logger.attempt("report to the elector", level: .debug) {
@@ -160,7 +165,9 @@ package final class RegionElector: Sendable {
       host.leadingRunner().flatMap { [self] runner -> EventLoopFuture<ElectorRequest.Answer> in
         var answer: ElectorRequest.Answer = ElectorRequest.Answer()
         switch request {
-        case .command(let command, let namespace):
+        case .command(.configure(let policy), let namespace, true?):
+          runner.handle(.rejoin(namespace: namespace.description, policy))
+        case .command(let command, let namespace, _):
           return runner.obey(command, in: namespace).map { ElectorRequest.Answer(decision: $0) }
         case .message(let message, let sender):
           runner.receive(message, from: sender)
