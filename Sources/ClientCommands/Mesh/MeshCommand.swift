@@ -17,7 +17,8 @@ struct MeshCommand: AsyncParsableCommand {
       """,
     subcommands: [
       MeshUpCommand.self, Status.self, Down.self, MeshWANCommand.self, MeshDescribeCommand.self,
-      MeshApplyCommand.self, MeshExportCommand.self, MeshSuperviseCommand.self, MeshProvisionCommand.self,
+      MeshApplyCommand.self, MeshRebuildCommand.self, MeshExportCommand.self, MeshSuperviseCommand.self,
+      MeshProvisionCommand.self,
     ])
 
   struct Status: AsyncParsableCommand {

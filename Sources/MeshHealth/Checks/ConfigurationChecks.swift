@@ -21,8 +21,9 @@ struct ConfigurationChecks {
     statuses.filter { $0.isClosed == true }.map {
       Finding(
         .closed, .warning, of: .init(region: $0.region), "the region is closed to clients until its refill ends",
-        remedy: "Refill each namespace with `meridian replication refill`, or run "
-          + "`meridian replication open --region \($0.region)`.")
+        remedy:
+          "Run `meridian mesh rebuild mesh.yaml --region \($0.region)`. Without a mesh file, refill each namespace; "
+          + "docs/guides/rebuild-a-region.md has the steps.")
     }
   }
 

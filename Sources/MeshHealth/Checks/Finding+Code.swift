@@ -26,7 +26,7 @@ extension Finding {
     // Before a failover.
     case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary, transactionQuorum
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
-    case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
+    case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill, vote
     case clientAddress, credentials, application, openTransactions, noTransactions, crossNamespaceTransactions
 
     // From the plan of another operation.

@@ -121,16 +121,14 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   }
 
   private var absences: [Finding] {
-    let silent: [Finding] = silentVoters.map { name in
+    // A region without a vote gives no answer about this namespace, although it runs.
+    let silent: [Finding] = silentVoters.filter { !voteless.contains($0) }.map { name in
       let askers: String = reports.filter { $0.silentVoters.contains(name) }.map(\.voter).joined(separator: " and ")
       return finding(
         .warning, "the voter \(name) does not answer \(askers)",
         remedy: "The loss of another voter would stop the namespace. Start \(name), or repair its links.")
     }
-    let empty: [Finding] = withoutVote.map {
-      finding(
-        .warning, "\($0) has no vote", remedy: "Repeat `meridian failover auto enable \(namespace)` with its options.")
-    }
+    let empty: [Finding] = withoutVote.map { finding(.warning, "\($0) has no vote", remedy: voteRemedy(for: $0)) }
     let unknown: [Finding] = reports.filter { !$0.isLive }.map {
       finding(
         .unknown, "the leader broker of \($0.voter) did not report its vote", remedy: "Run `meridian health` there.")
@@ -138,14 +136,21 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     let lost: [Finding] = reports.filter { $0.isVoteLost == true }.map {
       finding(
         .critical, "\($0.voter) has lost its vote, so it can neither serve nor be elected",
-        remedy: "Run `meridian failover auto disable \(namespace)`, and enable it again.")
+        remedy: voteRemedy(for: $0.voter))
     }
     return lost + silent + empty + unknown
   }
 
+  private var voteless: [String] { withoutVote + reports.filter { $0.isVoteLost == true }.map(\.voter) }
+
+  private func voteRemedy(for region: String) -> String {
+    VoteRemedy.text(for: region, in: namespace, latest.policy, active: activeRegion)
+  }
+
   private var readiness: [Finding] {
     var all: [Finding] = []
-    if eligibleStandbys.isEmpty {
+    let lacksVotes: Bool = latest.policy.regions.allSatisfy { $0 == activeRegion || voteless.contains($0) }
+    if eligibleStandbys.isEmpty, !lacksVotes {
       all.append(
         finding(
           .warning, "no standby is eligible, so the loss of \(activeRegion) would cause no failover",

@@ -20,7 +20,7 @@ package struct ApplyOperation: MeshOperation {
   package func plan() async throws -> ApplyPlan {
     let declared: Set<NamespaceName> = Set(spec.namespaces.map(\.name))
     let results: [Result<RegionSnapshot, any Error>] = await members.clients.results { [purpose] in
-      try await RegionSnapshot(reading: $0, detailed: declared, evenIfClosed: purpose == .localMesh)
+      try await RegionSnapshot(reading: $0, detailed: declared, evenIfClosed: [.localMesh, .rebuild].contains(purpose))
     }
     var (regions, failures): ([String: RegionSnapshot], [String: String]) = ([:], members.failures)
     for (client, result) in zip(members.clients, results) {

@@ -7,4 +7,6 @@ package enum ApplyPurpose: Sendable {
   case localMesh
   /// `docker/mesh.sh up`. Nobody confirms its plan, so it skips the changes that can discard stored messages.
   case containers
+  /// `meridian mesh rebuild`, whose region is closed to clients.
+  case rebuild
 }

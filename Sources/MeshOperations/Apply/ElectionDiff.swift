@@ -38,7 +38,10 @@ struct ElectionDiff {
       return !one.regionsToChange(in: Dictionary(zip(view.copies.map(\.region.name), all)) { $1 }, for: policy).isEmpty
     }
     let turnOn: [String] = unset.map { "turn on \($0.rawValue) of \(name) for its automatic failover" }
-    guard !setup.isMet(by: votes) else { return requireFit(policy, &plan, remedy: "") }
+    guard !setup.isMet(by: votes) else {
+      reportLostVotes(votes, &plan)
+      return requireFit(policy, &plan, remedy: "")
+    }
     var phase: ApplyPlan.Phase = .elections
     if let live, Set(live.regions) != Set(policy.regions) {
       plan.add(.loosenElections, ["\(offLine) while its regions change"], turnOff)
@@ -51,6 +54,17 @@ struct ElectionDiff {
     plan.add(phase, [line(for: policy)] + turnOn, .elections(name, regions: view.wanted.regions, setup))
     checkStart(policy, &plan)
     checkFailBack(policy, replacing: live, &plan)
+  }
+
+  /// No step is held back, because the repair may need it.
+  private func reportLostVotes(_ votes: [AutoFailoverState], _ plan: inout ApplyPlan) {
+    guard plan.purpose == .apply, let latest = votes.max(by: { ($0.term, $0.revision) < ($1.term, $1.revision) }) else {
+      return
+    }
+    for vote in votes where vote.isVoteLost == true {
+      let remedy: String = VoteRemedy.text(for: vote.voter, in: "\(name)", latest.policy, active: latest.activeRegion)
+      plan.unreachable.append("the vote of \(vote.voter) on \(name), which it has lost. \(remedy)")
+    }
   }
 
   /// Failback returns to the region that is active when elections are set up.

@@ -67,8 +67,12 @@ struct RegionSnapshot: Sendable {
 }
 
 extension RegionSnapshot {
-  /// - Parameter detailed: the namespaces whose sync, failover and credentials matter; nil for all.
-  init(reading region: RegionClient, detailed: Set<NamespaceName>?, evenIfClosed: Bool = false) async throws {
+  /// - Parameters:
+  ///   - detailed: the namespaces whose sync, failover and credentials matter; nil for all.
+  ///   - only: the one namespace to read, with its tenant; nil for all.
+  init(
+    reading region: RegionClient, detailed: Set<NamespaceName>?, evenIfClosed: Bool = false, only: NamespaceName? = nil
+  ) async throws {
     self.init(name: region.name)
     let witnesses: [String] = try await region.witnesses()
     isWitness = witnesses.contains(name)
@@ -83,7 +87,7 @@ extension RegionSnapshot {
       closure.isClosed
     {
       throw MeshError(
-        "region \(name) is closed for a rebuild, and is left to `meridian replication refill`. "
+        "region \(name) is closed for a rebuild, and is left to `meridian mesh rebuild FILE --region \(name)` or `meridian replication refill`. "
           + "To go on without a refill: meridian replication open --region \(name)")
     }
     let settings: [String: String] = try await region.settings()
@@ -99,12 +103,12 @@ extension RegionSnapshot {
     for state in states { votes[state.namespace] = state }
     var names: [NamespaceName] = []
     for tenant in try await region.get(AdminPath.pulsar(["tenants"]), as: [String].self)
-    where tenant != CanaryName.namespace.tenant {
+    where tenant != CanaryName.namespace.tenant && tenant == (only?.tenant ?? tenant) {
       tenants[tenant] = try await region.find(AdminPath.pulsar(["tenants", tenant]))
       enforcedDeny[tenant] = try await region.find(
         AdminPath.pulsar(["tenants", tenant, NamespaceSetting.enforcedDeny]))
       let listed: [String]? = try await region.find(AdminPath.pulsar(["namespaces", tenant]))
-      names += try (listed ?? []).map { try NamespaceName($0) }
+      names += try (listed ?? []).map { try NamespaceName($0) }.filter { only == nil || $0 == only }
     }
     let results: [Result<Namespace?, any Error>] = await names.results {
       try await Self.namespace($0, in: region, isDetailed: detailed?.contains($0) ?? true)

@@ -11,6 +11,7 @@ struct AutoFailoverCourse: Sendable {
     case turnOn(AutoFailoverPolicy, in: [String], ElectionPolicy)
     case move(to: String)
     case enrol(ElectionPolicy, active: String)
+    case rejoin(String)
     case configure(ElectionPolicy, active: String)
     case awaitStandby
     case choose(MessageIDChoice, active: String)
@@ -25,6 +26,7 @@ struct AutoFailoverCourse: Sendable {
       case .turnOn(.relay, _, _): "Turn on relays, so that each standby keeps what the other one lacks"
       case .move(let region): "Make \(region) the active region with a planned failover"
       case .enrol(let policy, _): "Enrol the voters \(policy.voters.joined(separator: ", ")), and test their links"
+      case .rejoin(let region): "Restore the vote of \(region)"
       case .configure(let policy, _):
         policy.mode == .enforcing ? "Enforce elections, and wait for the lease" : "Observe without failing over"
       case .choose(let choice, _): "Use \(choice.rawValue) message IDs"
@@ -130,7 +132,7 @@ struct AutoFailoverCourse: Sendable {
       return course
     }
     if !absent.isEmpty { course.add(.critical, "all three voters must be reachable", items: absent) }
-    if current == nil, live.count(where: \.needsLease) > 1 {
+    if current == nil && live.count(where: \.needsLease) > 1 || current?.isVoteLost == true {
       course.add(
         .critical, "the active region has lost its vote, and the other voters still have theirs",
         remedy: "See `meridian failover status \(namespace)`, and run `meridian failover auto disable \(namespace)`.")
@@ -143,6 +145,7 @@ struct AutoFailoverCourse: Sendable {
       current != nil || live.contains { $0.voter != $0.policy.witness && !$0.policy.hasVoters(of: policy) }
     course.turnOn(settings.policies, policies, for: policy)
     if !isIntact, mustClear { course.steps.append(.turnOff) }
+    if isIntact { course.steps += policy.regions.filter { status.voters[$0]?.isVoteLost == true }.map(Step.rejoin) }
     if moves { course.steps.append(.move(to: settings.active)) }
     if !isIntact { course.steps.append(.enrol(policy, active: settings.active)) }
     course.steps += [.configure(policy, active: settings.active), .awaitStandby]

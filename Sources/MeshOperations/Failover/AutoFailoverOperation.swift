@@ -49,14 +49,16 @@ package struct AutoFailoverOperation: MeshOperation {
     let mesh: FailoverMesh = try await FailoverMesh(regions, timeout: timeout)
     guard case .enable(var settings) = change else {
       let survey: FailoverSurvey = try await mesh.survey(of: namespace)
-      let voters: AutoFailoverVoters = await voters(survey, witness: nil, mesh)
+      let voters: AutoFailoverVoters = await .init(
+        of: namespace, survey, witness: nil, in: mesh, regions, timeout: timeout)
       let status: AutoFailoverStatus = await voters.status()
       return AutoFailoverPlan(namespace, .disabling(status, of: namespace), voters: voters, mesh: mesh)
     }
     settings.active = try mesh.region(settings.active).name
     let survey: FailoverSurvey = try await mesh.survey(of: namespace, around: settings.active)
     if settings.keepsActiveRegion, let current = survey.home.region { settings.active = current }
-    let voters: AutoFailoverVoters = await voters(survey, witness: settings.witness, mesh)
+    let voters: AutoFailoverVoters = await .init(
+      of: namespace, survey, witness: settings.witness, in: mesh, regions, timeout: timeout)
     settings.witness = settings.witness.map(voters.clusterName)
     var policies: [String: NamespacePolicies] = [:]
     for name in survey.states.keys.sorted() {
@@ -77,7 +79,7 @@ package struct AutoFailoverOperation: MeshOperation {
       let showsIDs: Bool = target == settings.active && settings.messageIDs == nil
       let remaining: [Finding] = failover.findings.filter { showsIDs || $0.code != .messageIDs }.filter {
         !course.replicatesSubscriptions || $0.code != .unreplicatedSubscription || $0.severity == .notice
-      }.filter { $0.code != .sharedAddress }
+      }.filter { $0.code != .sharedAddress && $0.code != .vote }
       // Clients move only to the active region now. For a standby, this is a notice in health too.
       let rated: [Finding] = remaining.map {
         $0.code == .refusedCredentials && target != settings.active ? $0.rated(.notice) : $0
@@ -120,6 +122,9 @@ package struct AutoFailoverOperation: MeshOperation {
           try await plan.mesh.audit(namespace, in: standby).forEach(progress)
         }
         try await run.enrol(policy, active: active)
+      case .rejoin(let region):
+        try await plan.mesh.audit(namespace, in: region).forEach(progress)
+        try await run.rejoin(region)
       case .configure(let policy, let active): try await run.configure(policy, active: active)
       case .awaitStandby: try await run.awaitStandby()
       }
@@ -144,14 +149,5 @@ package struct AutoFailoverOperation: MeshOperation {
     case .replicateSubscriptions:
       try RegionChange(region, "", "POST", AdminPath.namespace(namespace, policy.rawValue), true)
     }
-  }
-
-  private func voters(_ survey: FailoverSurvey, witness: String?, _ mesh: FailoverMesh) async -> AutoFailoverVoters {
-    let policies: [ElectionPolicy] = survey.states.values.compactMap(\.auto?.policy)
-    var voters: AutoFailoverVoters = AutoFailoverVoters(of: namespace, survey, in: mesh, timeout: timeout)
-    for name in Set(policies.compactMap(\.witness) + [witness].compactMap { $0 }).sorted() {
-      await voters.addWitness(name, from: WitnessFinder(regions: regions, mesh: mesh, timeout: timeout))
-    }
-    return voters
   }
 }

@@ -82,6 +82,37 @@ struct AutoFailoverRun: Sendable {
     }
   }
 
+  /// Gives a standby that has lost its vote a new one, while elections stay on. It starts as not eligible.
+  func rejoin(_ region: String) async throws {
+    try await wait { status in
+      guard let latest = status.latest, latest.policy.mode != .off else {
+        throw MeshError("another command has disabled the automatic failover of \(voters.namespace)")
+      }
+      guard status.voters[region].map({ $0.isVoteLost == true }) ?? true else {
+        return status.brokenLink(among: latest.policy.voters)
+      }
+      guard latest.activeRegion != region else {
+        throw MeshError("\(region) has no vote, but is the active region: see `meridian lag \(voters.namespace)`")
+      }
+      var order: AutoFailoverOrder = AutoFailoverOrder(.configure)
+      (order.policy, order.rejoins) = (latest.policy, true)
+      if let refusal = try await voters.send(order, to: region).refusal { throw MeshError("\(region): \(refusal)") }
+      return
+        "\(region) has no vote yet. \(latest.activeRegion) must have finished its failover, and the third voter must have "
+        + "a vote. Otherwise run `meridian failover auto disable \(voters.namespace)`, and enable it again"
+    }
+  }
+
+  func awaitEligibility(of region: String) async throws {
+    try await wait { status in
+      let isKnown: Bool = status.voters.values.allSatisfy {
+        $0.eligibleStandbys.contains(region) || $0.activeRegion == region
+      }
+      return isKnown && status.voters[region] != nil
+        ? nil : "\(region) is not eligible for \(voters.namespace) yet: see `meridian lag \(voters.namespace)`"
+    }
+  }
+
   func takeOver(in region: String) async throws {
     let answer: AutoFailoverAnswer = try await voters.send(AutoFailoverOrder(.takeOver), to: region)
     // The region may have been elected since the plan.

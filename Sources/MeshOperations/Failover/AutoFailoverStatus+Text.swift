@@ -56,7 +56,8 @@ extension AutoFailoverStatus {
       notes.append("\(active) is taking over from \(takeover.from): \(takeover.problem ?? takeover.cause.explanation).")
     }
     for voter in latest.policy.voters where voters[voter]?.isVoteLost == true {
-      notes.append("\(voter) has lost its vote: disable automatic failover, and enable it again.")
+      let remedy: String = VoteRemedy.text(for: voter, in: latest.namespace, latest.policy, active: active)
+      notes.append("\(voter) has lost its vote. \(remedy)")
     }
     if let successor = latest.successor { notes.append("\(active) is handing over to \(successor).") }
     if latest.lacksLease { notes.append("\(active) has no lease, so it serves no clients.") }

@@ -11,12 +11,20 @@ struct AutoFailoverVoters: Sendable {
   private let group: any EventLoopGroup
   private let timeout: Duration
 
-  init(of namespace: NamespaceName, _ survey: FailoverSurvey, in mesh: FailoverMesh, timeout: Duration) {
+  /// - Parameter witness: one to ask besides those that the regions' votes name.
+  init(
+    of namespace: NamespaceName, _ survey: FailoverSurvey, witness: String?, in mesh: FailoverMesh,
+    _ regions: RegionSet,
+    timeout: Duration
+  ) async {
     (self.namespace, absent, group, self.timeout) = (namespace, survey.unreachable, mesh.group, timeout)
     clients = survey.states.keys.sorted().compactMap { mesh[$0]?.client }
+    for name in Set(survey.states.values.compactMap(\.auto?.policy.witness) + [witness].compactMap { $0 }).sorted() {
+      await addWitness(name, from: WitnessFinder(regions: regions, mesh: mesh, timeout: timeout))
+    }
   }
 
-  mutating func addWitness(_ name: String, from finder: WitnessFinder) async {
+  private mutating func addWitness(_ name: String, from finder: WitnessFinder) async {
     guard !clients.contains(where: { $0.name == name }) else { return }
     do {
       let witness: RegionClient = try await finder.witness(named: name)

@@ -127,8 +127,20 @@ package struct FailoverPlan: Encodable, Sendable {
       await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
     let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection, changing: ids.changingPartitions)
       .findings
-    findings = (situation.findings + checks.flatMap(\.findings) + renumbering + addressing.findings).worstFirst
+    let votes: [Finding] = isForced ? [] : Self.missingVotes(in: survey, of: namespace)
+    findings = (votes + situation.findings + checks.flatMap(\.findings) + renumbering + addressing.findings).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
+  }
+
+  private static func missingVotes(in survey: FailoverSurvey, of namespace: NamespaceName) -> [Finding] {
+    guard let auto = survey.auto, auto.policy.mode != .off else { return [] }
+    return auto.policy.regions.filter { name in
+      survey.states[name].map { $0.auto?.isVoteLost ?? ($0.auto == nil) } == true
+    }.map {
+      Finding(
+        .vote, .critical, of: .init(region: $0), "\($0) answers, but has no vote",
+        remedy: VoteRemedy.text(for: $0, in: "\(namespace)", auto.policy, active: auto.activeRegion))
+    }
   }
 
   private func backups(of members: Set<String>, _ target: FailoverState, in mesh: FailoverMesh) -> [PlanCheck] {

@@ -30,25 +30,34 @@ package struct RefillOperation: MeshOperation {
   package func run(
     _ proposal: RefillRequest.Proposal, progress: @escaping @Sendable (RefillCoordinator.Progress) -> Void
   ) async throws -> [String] {
-    var coordinator: RefillCoordinator = request.coordinator(
-      target: proposal.plan.order.region, regions: proposal.regions)
-    coordinator.stallTimeout = stallTimeout
-    coordinator.onProgress = { progress($0) }
-    var check = RefillCheck(request: request, proposal: proposal)
     let missing: [String]
     do {
       try await proposal.setup.apply()
-      if proposal.plan.refusal == nil { try await check.begin() }
-      let notes: [String] = try await coordinator.run(proposal.plan)
-      missing = try await check.conclude()
+      let result: (notes: [String], missing: [String]) = try await restore(proposal, progress: progress)
+      missing = result.missing
       if missing.isEmpty {
-        return try await notes + check.notes + regionalPolicies(after: proposal) + openIfComplete(after: proposal)
+        return try await result.notes + regionalPolicies(after: proposal) + openIfComplete(after: proposal)
       }
     } catch {
       let isSuperseded: Bool = (error as? FailoverError)?.kind == .superseded
       throw MeshError(lines: ["\(error)"] + (isSuperseded ? [] : [proposal.unfinished]))
     }
     throw MeshError(lines: missing)
+  }
+
+  /// Sends and compares the messages, once the proposal's setup is applied.
+  func restore(_ proposal: RefillRequest.Proposal, progress: @escaping @Sendable (RefillCoordinator.Progress) -> Void)
+    async throws -> (notes: [String], missing: [String])
+  {
+    var coordinator: RefillCoordinator = request.coordinator(
+      target: proposal.plan.order.region, regions: proposal.regions)
+    coordinator.stallTimeout = stallTimeout
+    coordinator.onProgress = { progress($0) }
+    var check = RefillCheck(request: request, proposal: proposal)
+    if proposal.plan.refusal == nil { try await check.begin() }
+    let notes: [String] = try await coordinator.run(proposal.plan)
+    let missing: [String] = try await check.conclude()
+    return (notes + check.notes, missing)
   }
 
   /// No other region knows which of them the target had.

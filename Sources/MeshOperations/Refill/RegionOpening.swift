@@ -13,7 +13,7 @@ package struct RegionOpening: MeshOperation {
     package var steps: [String] { isClosed ? ["Open \(region.name) to clients"] : [] }
   }
 
-  private static let path: String = AdminPath.meridian(["closure"])
+  static let path: String = AdminPath.meridian(["closure"])
 
   /// The regions that are not asked for their namespaces.
   package var ignored: [String] = []

@@ -1,0 +1,157 @@
+import Catalog
+import EventLoops
+import Failover
+import MeshHealth
+
+/// Makes a region that has started empty a full member again: it joins, refills, restores the votes and opens the region.
+///
+/// Each part reads the regions again, so an interrupted run can be repeated. No namespace moves, and no loss is accepted.
+package struct RebuildOperation: MeshOperation {
+  package enum Progress: Sendable {
+    case setup(SetupProgress)
+    case refill(RefillCoordinator.Progress)
+  }
+
+  /// As in ``RefillRequest``.
+  package var lost: [String] = []
+  package var omitted: [String] = []
+  package var bytesPerSecond: Int64?
+  /// How long a refill may make no progress, and how long the region may take to become eligible.
+  package var stallTimeout: Duration = .seconds(300)
+
+  private let spec: MeshSpec
+  private let members: MeshMembers
+  private let target: String
+  private let policies: RegionalPolicies
+
+  /// - Parameter target: the region's name in the file.
+  package init(_ spec: MeshSpec, of target: String, in members: MeshMembers) {
+    (self.spec, self.members, self.target) = (spec, members, members.clusterName(of: target))
+    policies = RegionalPolicies(spec: spec, region: self.target)
+  }
+
+  private var joining: ApplyOperation {
+    var operation: ApplyOperation = ApplyOperation(policies.links, in: members)
+    operation.purpose = .rebuild
+    return operation
+  }
+
+  private var absent: (lost: [String], omitted: [String]) {
+    (lost.map(members.clusterName), omitted.map(members.clusterName))
+  }
+
+  package func plan() async throws -> RebuildPlan {
+    let regions: [String] = spec.members.filter { !$0.isWitness }.map(\.name)
+    guard regions.contains(target) else {
+      let isWitness: Bool = spec.members.contains { $0.name == target }
+      throw MeshError(
+        isWitness
+          ? "\(target) is the witness, which is not rebuilt: start it empty, and run `meridian mesh apply`"
+          : "the file has no region \(target): expected one of \(regions.joined(separator: ", "))")
+    }
+    if let reason = members.failures[target] {
+      throw MeshError(lines: [reason, "Start \(target) closed to clients, and give its context the new credentials."])
+    }
+    let left: [String] = absent.lost + absent.omitted
+    for name in regions where !left.contains(name) {
+      guard let reason = members.failures[name] else { continue }
+      throw MeshError(lines: [
+        reason,
+        "If \(name) is permanently lost, add --lost \(name). To rebuild without it, add --without \(name). "
+          + "Either way, messages that only \(name) has may become gaps.",
+      ])
+    }
+    let survivors: [RegionClient] = members.clients.filter {
+      regions.contains($0.name) && $0.name != target && !left.contains($0.name)
+    }
+    guard !survivors.isEmpty else { throw MeshError("no other region is left to rebuild \(target) from") }
+    return try await RebuildPlan(of: members.client(target), survivors: survivors, spec, absent: absent) {
+      try await joining.plan()
+    }
+  }
+
+  /// A namespace that fails does not stop the others, but keeps the region closed.
+  package func run(_ plan: RebuildPlan, progress: @escaping @Sendable (Progress) -> Void) async throws {
+    try await joining.run(plan.links) { progress(.setup($0)) }
+    let regions: RegionSet = members.regionSet(plan.survivors.map(\.name) + [target])
+    var errors: [String] = []
+    for namespace in plan.namespaces {
+      do {
+        if let request = namespace.refill { try await refill(request, isNew: namespace.isNew, regions, progress) }
+        try await apply(.afterMessages, of: namespace.name, progress)
+        if namespace.hasElections { try await restoreVote(on: namespace.name, regions, progress) }
+      } catch {
+        errors += ["\(namespace.name) is not finished:"] + ((error as? MeshError)?.lines ?? ["\(error)"])
+      }
+    }
+    var opening: RegionOpening = RegionOpening(target, in: regions)
+    opening.ignored = absent.lost + absent.omitted
+    let closure: RegionOpening.Plan = try await opening.plan()
+    if errors.isEmpty { errors = closure.findings.map(\.text) }
+    guard errors.isEmpty else {
+      let state: String = closure.isClosed ? "\(target) stays closed to clients. " : ""
+      throw MeshError(lines: errors + ["\(state)Repeat the command to finish the rebuild."])
+    }
+    try await opening.run(closure) { _ in }
+    for step in closure.steps { progress(.setup(.applied(step))) }
+    // A closed region is never eligible.
+    for namespace in plan.namespaces where namespace.hasElections {
+      try await voting(on: namespace.name, regions).run.awaitEligibility(of: target)
+      progress(.setup(.applied("\(target) can take over \(namespace.name)")))
+    }
+  }
+
+  private func refill(
+    _ request: RefillRequest, isNew: Bool, _ regions: RegionSet, _ progress: @escaping @Sendable (Progress) -> Void
+  ) async throws {
+    var request: RefillRequest = request
+    request.bytesPerSecond = bytesPerSecond
+    var operation: RefillOperation = RefillOperation(request, of: target, in: regions)
+    operation.stallTimeout = stallTimeout
+    let proposal: RefillRequest.Proposal = try await operation.plan()
+    for finding in proposal.findings { progress(.setup(.note(finding.text))) }
+    try await proposal.setup.apply()
+    try await apply(.beforeMessages(isNew: isNew), of: request.namespace, progress)
+    let result: (notes: [String], missing: [String]) = try await operation.restore(proposal) { progress(.refill($0)) }
+    for note in result.notes { progress(.setup(.note(note))) }
+    guard result.missing.isEmpty else { throw MeshError(lines: result.missing) }
+    try await RegionOpening.noteRefilled(request.namespace, in: members.client(target))
+    let topics: String = Humanize.counted(proposal.plan.topics.count, "topic")
+    progress(.setup(.applied("\(target): refilled and compared \(topics) of \(request.namespace)")))
+  }
+
+  private func apply(_ stage: RegionalPolicies.Stage, of name: NamespaceName, _ progress: (Progress) -> Void)
+    async throws
+  {
+    let snapshot: RegionSnapshot = try await RegionSnapshot(
+      reading: members.client(target), detailed: nil, evenIfClosed: true, only: name)
+    let plan: ApplyPlan = try policies.plan(stage, of: name, in: snapshot)
+    var run: ApplyRun = ApplyRun(plan, in: members, allowsLoss: false, backlogTimeout: .zero)
+    let errors: [String] =
+      await run.finish { progress(.setup($0)) } + plan.findings.filter { $0.severity == .critical }.flatMap(\.lines)
+    guard errors.isEmpty else { throw MeshError(lines: errors) }
+  }
+
+  private func restoreVote(on name: NamespaceName, _ regions: RegionSet, _ progress: (Progress) -> Void) async throws {
+    let (run, mesh): (AutoFailoverRun, FailoverMesh) = try await voting(on: name, regions)
+    let status: AutoFailoverStatus = await run.voters.status()
+    if let own = status.voters[target], own.isVoteLost != true { return }
+    guard status.unreachable.isEmpty else {
+      throw MeshError(lines: ["both other voters must answer before \(target) gets its vote"] + status.reasons)
+    }
+    for note in try await mesh.audit(name, in: target) { progress(.setup(.note(note))) }
+    try await AutoFailoverRun(voters: run.voters, stepTimeout: min(stallTimeout, .seconds(60))).rejoin(target)
+    progress(.setup(.applied("\(target): restored the vote on \(name)")))
+  }
+
+  private func voting(on name: NamespaceName, _ regions: RegionSet) async throws -> (
+    run: AutoFailoverRun, mesh: FailoverMesh
+  ) {
+    let timeout: Duration = .seconds(5)
+    let mesh: FailoverMesh = try await FailoverMesh(regions, timeout: timeout)
+    let survey: FailoverSurvey = try await mesh.survey(of: name, around: target)
+    let voters: AutoFailoverVoters = await AutoFailoverVoters(
+      of: name, survey, witness: nil, in: mesh, regions, timeout: timeout)
+    return (AutoFailoverRun(voters: voters, stepTimeout: stallTimeout), mesh)
+  }
+}
