@@ -165,7 +165,7 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
         with pytest.raises(ConnectionRefusedError):
             socket.create_connection((sites.addresses["us"], 6651), 30)
         shops.check()
-        assert "us is now open to clients" in sites.follow(r"2\.", REBUILD)
+        assert "us is open to clients" in sites.follow(r"2\.", REBUILD)
         shops.await_progress()
         sites.follow(r"3\.", REBUILD)
         assert sites.polled_url("us") == sites.polled_url("eu") == sites.url("us")

@@ -11,7 +11,7 @@ import Testing
   /// us and eu replicate `a/b` with a quorum, and have failed over to eu.
   private func plan(
     _ keys: String, isOn: Bool = true, prunes: Bool = false, mode: ElectionPolicy.Mode = .enforcing,
-    witness: String = "ap", isMoving: Bool = false, sharesIDs: Bool = false
+    witness: String = "ap", isMoving: Bool = false, sharesIDs: Bool = false, lost: String? = nil
   ) throws -> ApplyPlan {
     let name = try NamespaceName("a/b")
     var (policies, home) = (NamespacePolicies(replicationClusters: ["us", "eu"]), NamespaceHome())
@@ -30,6 +30,7 @@ import Testing
         namespaces: [name: .init(policies: policies, home: home)],
         votes: isOn ? ["a/b": AutoFailoverState(namespace: "a/b", voter: own, vote: vote)] : [:])
     }
+    if let lost { regions[lost]?.votes["a/b"]?.isVoteLost = true }
     let text =
       "regions: { us: {}, eu: {} }\nwitness: ap\nlinks: [{ between: [us, eu] }]\ntenants: { a: {} }\nnamespaces: { a/b: { \(keys) } }"
     var plan = ApplyPlan(prunes: prunes)
@@ -42,6 +43,13 @@ import Testing
     let steps = try plan("replicationQuorum: 2, autoFailover: true", isOn: false).steps
     #expect(steps.first?.hasSuffix("eu stays active") == true)
     #expect(steps.dropFirst() == ["turn on replicateSubscriptions of a/b for its automatic failover"])
+  }
+
+  @Test func aLostVoteIsReportedAndHoldsNoStepBack() throws {
+    let lacking = try plan("replicationQuorum: 2, autoFailover: true, deduplication: true", lost: "us")
+    #expect(lacking.unreachable.count == 1 && lacking.unreachable[0].contains("enable a/b --active eu --witness ap`"))
+    #expect(lacking.steps.count == 2)
+    #expect(try plan("replicationQuorum: 2, autoFailover: false", lost: "us").unreachable.isEmpty)
   }
 
   @Test(arguments: [("us", "eu"), ("eu", "us")]) func thePlanNamesTheFirstActiveRegion(first: String, second: String)

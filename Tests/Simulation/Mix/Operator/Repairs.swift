@@ -62,8 +62,34 @@ final class Repairs: @unchecked Sendable {
       try await leave(region.name)
     }
     try await pause(for: TimeAmount.seconds(1))
-    try await commands.repeating { try await refill(region.name) }
+    // With and without a mesh file.
+    let hasFile: Bool = sites.stage.now.uptimeNanoseconds / 1_000_000 % 2 == 0
+    try await commands.repeating { try await hasFile ? complete(region.name) : refill(region.name) }
     try await commands.enableElections()
+  }
+
+  /// `meridian mesh rebuild`, with a file that has only the members and their links.
+  private func complete(_ region: String) async throws {
+    let life: RegionLife = sites.region(region)
+    try await commands.run("rebuild \(region)") { [self] in
+      var spec = MeshSpec()
+      let names: [String] = $0.endpoints.compactMap(\.name)
+      spec.members = names.map { MeshSpec.Member($0, isWitness: $0 == MeshShape.witness) }
+      spec.links = names.filter { $0 != region }.map { MeshSpec.Link(region, $0) }
+      let members = try await MeshMembers(
+        connecting: zip(names, $0.endpoints).map { (name: $0, endpoint: $1) }, group: $0.machine.process)
+      var operation = RebuildOperation(spec, of: region, in: members)
+      operation.stallTimeout = .seconds(30)
+      let plan: RebuildPlan = try await operation.plan()
+      let refilled: [NamespaceName] = plan.namespaces.filter { $0.refill != nil }.map(\.name)
+      let check: () -> Void = judge.willRefill(
+        judge.messages.filter { refilled.contains($0.topic.namespace) }, in: life,
+        from: sites.regions.filter { $0.name != region })
+      try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
+      check()
+    }
+    try await setUp(region)
+    if !life.isLost { empty.remove(region) }
   }
 
   private func leave(_ lost: String) async throws {

@@ -1,0 +1,111 @@
+"""`meridian mesh rebuild` with automatic failover, and a mesh file that is out of date."""
+
+import shutil
+
+import pytest
+
+from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
+from meridian import eventually
+from test_copy_audit import assert_backlog, publish
+
+# Since it was written, `former` has lost its grant, the retention has grown, and drill/gone was deleted.
+STALE_FILE = """
+regions: {{ us: {{ linkUrl: "{us}" }}, eu: {{ linkUrl: "{eu}" }} }}
+witness: witness
+links: [{{ between: [us, eu] }}]
+tenants: {{ drill: {{}} }}
+namespaces:
+  drill/gone: {{}}
+  drill/orders:
+    retentionTime: 1h
+    replicationQuorum: 2
+    autoFailover: {{ continueAlone: true }}
+    grants: {{ former: [produce] }}
+    policies: {{ protection: {{ keep: 1d }}, enforcedResidencyDeny: [cn] }}
+    overrides: {{ us: {{ policies: {{ maxProducersPerTopic: 7 }} }} }}
+"""
+
+
+@pytest.fixture
+def voters(tmp_path):
+    with Voters(tmp_path) as voters:
+        yield voters
+
+
+def destroy(site):
+    site.kill()
+    shutil.rmtree(site.directory / "data")
+
+
+def write_file(voters):
+    path = voters.directory / "mesh.yaml"
+    path.write_text(STALE_FILE.format(us=voters.link_url("eu", "us"), eu=voters.link_url("us", "eu")))
+    return path
+
+
+def test_a_destroyed_region_becomes_a_full_member_and_takes_over(voters):
+    us, eu, file = voters.us, voters.eu, write_file(voters)
+    rebuild = ("mesh", "rebuild", file, "--region=us", "--yes")
+    with AutoDrill(voters, "orders") as drill, AutoDrill(voters, "unlisted", options=None) as unlisted:
+        unlisted.cli("failover run", "--to=us --yes")
+        for one in (drill, unlisted):
+            publish(one, "t", range(5))
+            one.await_ok()
+        destroy(us)
+        drill.await_failover()
+        publish(drill, "t", range(5, 10), "eu")
+        us.start("--closed")
+        before = eu.admin("GET", f"namespaces/{drill.namespace}")
+
+        assert "us is still the active region of drill/unlisted" in voters.run(*rebuild, code=1)
+        assert us.admin("GET", "clusters") == ["us"]
+        unlisted.cli("failover run", "--to=eu --force --yes")
+        voters[WITNESS].kill()
+        output = voters.run(*rebuild, code=1)
+        assert "both other voters must answer" in output and "us stays closed" in output, output
+        voters[WITNESS].start()
+        eventually(lambda: drill.is_active("eu"), TIMEOUT)
+
+        output = voters.run(*rebuild)
+        print(output)
+        assert "refill drill/" not in output and "us can take over drill/orders" in output, output
+        assert "the file has drill/gone in us" in output and drill.is_active("eu")
+        assert "configured" not in drill.decisions("us") and "leaseLifted" not in drill.decisions("eu")
+        after, own = (site.admin("GET", f"namespaces/{drill.namespace}") for site in (eu, us))
+        for key in ("auth_policies", "retention_policies"):
+            assert before[key] == after[key] == own[key]
+        limit = f"namespaces/{drill.namespace}/maxProducersPerTopic"
+        assert (us.admin("GET", limit), eu.admin("GET", limit)) == (7, None)
+        assert us.admin("GET", f"namespaces/{drill.namespace}/enforcedResidencyDeny") == ["cn"]
+        assert us.admin("GET", f"namespaces/{drill.namespace}/protection") == {"keepSeconds": 86400}
+        assert eu.admin("GET", f"namespaces/{drill.namespace}/protection") is None
+        drill.await_ok()
+
+        eu.kill()
+        eventually(lambda: drill.is_active("us"), TIMEOUT, 0.5, "us has taken over")
+        assert_backlog(drill, "us", "t", range(10))
+        unlisted.cli("failover run", "--to=us --force --yes")
+        assert_backlog(unlisted, "us", "t", range(5))
+
+
+def test_a_region_without_a_vote_fails_plans_until_the_printed_remedy_has_run(voters):
+    file = write_file(voters)
+    with AutoDrill(voters, "orders") as drill:
+        publish(drill, "t", range(5))
+        destroy(voters.eu)
+        voters.eu.start("--closed")
+        voters.join("us", "eu")
+        drill.cli("replication refill", "--region=eu --yes")
+        voters.join("eu", WITNESS)
+        eventually(lambda: drill.state("eu")["isVoteLost"], TIMEOUT)
+
+        remedy = "meridian failover auto enable drill/orders --active us --witness witness --continue-alone"
+        for command in (("failover", "plan", drill.namespace, "--to=eu"), ("mesh", "apply", file, "--dry-run")):
+            assert remedy in " ".join(voters.run(*command, code=1).split())
+        eventually(lambda: remedy in drill.lag(), TIMEOUT, 0.5)
+        assert "Start eu" not in drill.lag() and "Repair its link" not in drill.lag()
+        output = voters.run(*remedy.split()[1:], "--yes")
+        assert "Restore the vote of eu" in output and "Turn elections off" not in output, output
+        drill.await_settled("us")
+        voters.us.kill()
+        assert_backlog(drill, drill.await_failover(), "t", range(5))
