@@ -36,6 +36,7 @@
       <<: *broker-environment
       PROXY_URLS: ${PROXY_URLS}
       ALL_PROXY_URLS: ${ALL_PROXY_URLS}
+      MERIDIAN_DEPLOYMENT: "site:@HOST@"
     depends_on: {@AFTER@}
     healthcheck: { <<: *check, test: [CMD, meridian, health, --local, --port, "@HTTP@"] }
     volumes: ["audit-@NUMBER@:/data", "broker-certs:/certs:ro", *broker-config]

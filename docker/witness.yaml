@@ -52,6 +52,7 @@ services:
     env_file: ${WITNESS_ENV:-./none.env}
     environment:
       MERIDIAN_LOG_FORMAT: ${LOG_FORMAT:-text}
+      MERIDIAN_DEPLOYMENT: site:${ADVERTISED_ADDRESS:-localhost}
       MERIDIAN_TLS_TRUST: /certs/ca.crt
     ports:
       - ${PUBLISH_ADDRESS:-127.0.0.1}:${PORTS:-}${PULSAR_TLS_PORT:-6651}:${PORTS:-}${PULSAR_TLS_PORT:-6651}

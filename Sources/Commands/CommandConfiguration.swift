@@ -21,13 +21,16 @@ public struct CommandConfiguration: Sendable {
   private let listed: @Sendable () -> [Verb]
   /// Other words that call it.
   public var aliases: [String]
+  /// Words that do not call it, but for which it is suggested.
+  public var keywords: [String]
 
   /// Describes a command.
   public init(
     commandName: String? = nil, abstract: String = "", discussion: String = "", version: String = "",
     shouldDisplay: Bool = true, subcommands: [any ParsableCommand.Type] = [],
     listed: @autoclosure @escaping @Sendable () -> [Verb] = [],
-    groups: @autoclosure @escaping @Sendable () -> [CommandGroup] = [], aliases: [String] = []
+    groups: @autoclosure @escaping @Sendable () -> [CommandGroup] = [], aliases: [String] = [],
+    keywords: [String] = []
   ) {
     self.commandName = commandName
     self.abstract = abstract
@@ -38,5 +41,6 @@ public struct CommandConfiguration: Sendable {
     self.listed = listed
     grouped = groups
     self.aliases = aliases
+    self.keywords = keywords
   }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Inputs
 
 /// Why a command line does not lead to a command that runs, and which command it had come to.
 struct CommandLineError: Error {
@@ -34,6 +35,14 @@ struct CommandLineError: Error {
 
   private func message(_ error: ParsingError, _ arguments: [ArgumentDefinition]) -> String {
     let subcommands = path[path.count - 1].configuration.subcommands.filter { $0.configuration.shouldDisplay }
+    if case .unexpected(let words) = error, let word = words.first, !subcommands.isEmpty {
+      let isTypo: Bool = Spelling.command(like: word, in: subcommands.map { $0.name }) != nil
+      let found: [String] = CommandSearch(path: path).suggestions(for: word, allowsTypos: !isTypo)
+      let similar: [String] = [Spelling.word(like: word, in: subcommands.map { $0.name })].compactMap { $0 }
+      if !found.isEmpty {
+        return (["Error: " + error.message(arguments, subcommands: similar)] + found).joined(separator: "\n")
+      }
+    }
     let text = "Error: " + error.message(arguments, subcommands: subcommands.map { $0.name })
     guard let (index, name) = error.argument, !arguments[index].help.abstract.isEmpty else { return text }
     let usage = arguments[index].usage(typed: name ?? arguments[index].names.first?.text)

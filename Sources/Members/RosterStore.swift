@@ -60,6 +60,12 @@ package struct RosterStore: Sendable {
 
   package func forget(_ key: String) async throws { try await store.delete(Self.records + key) }
 
+  /// ``Roster/troublesSinceMs``, without the rest of the roster.
+  package func readTroubles() async throws -> [String: Int64] {
+    guard let record = try await store.get(Self.troubles) else { return [:] }
+    return try Self.decode(record)
+  }
+
   package func save(troubles: [String: Int64]) async throws {
     try await store.put(Self.troubles, PolicyJSON.encode(troubles))
   }

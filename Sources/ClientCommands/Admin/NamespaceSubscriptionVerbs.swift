@@ -34,9 +34,9 @@ enum NamespaceSubscriptionVerbs {
     func run(_ session: AdminSession) async throws {
       if !force {
         let whose = subscription.map { "subscription \($0)" } ?? "every subscription"
-        try Confirmation.ask(
-          for: target.namespace.name,
-          "All messages that \(whose) has not acknowledged in \(target.namespace.name) will be skipped", or: "--force")
+        let consequence: String = await session.naming(
+          "All messages that \(whose) has not acknowledged in \(target.namespace.name) will be skipped")
+        try Confirmation.ask(for: target.namespace.name, consequence, or: "--force")
       }
       let one = subscription.map { "/" + AdminSession.escape($0) } ?? ""
       try await session.send(.post("\(bundle.path(target))/clearBacklog\(one)"))

@@ -126,8 +126,9 @@ extension BookieMaintenanceVerbs {
         guard let bookie = bookies.first, bookies.count == 1 else {
           throw CommandFailure("the process at \(session.address) runs several bookies: select one with --bookie")
         }
-        try confirmation.require(
-          bookie, "Any entries that bookie \(bookie) lost and that no other bookie has will be permanently lost")
+        try await confirmation.require(
+          bookie, "Any entries that bookie \(bookie) lost and that no other bookie has will be permanently lost",
+          in: session)
         let answer = try await session.send(
           .put(BookieTarget.path(bookie, "bookie/leave_limbo"), query: [("confirm", bookie)]))
         if target.options.json {

@@ -19,8 +19,8 @@ struct BookieReplaceCommand: AsyncParsableCommand {
 
   func run() async throws {
     let id: String = target.bookie
-    try confirmation.require(id, "The replicas on bookie \(id) will be treated as lost")
     let isKnown: Bool = try await target.options.withSession(timeout: .seconds(300)) { session in
+      try await confirmation.require(id, "The replicas on bookie \(id) will be treated as lost", in: session)
       // A killed bookie stays registered until its lease expires.
       for _ in 0..<30 {
         let all: [JSONValue] = try await session.send(.get(LedgersCommand.path("bookie/list_all"))).array

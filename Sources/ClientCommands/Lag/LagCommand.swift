@@ -14,13 +14,15 @@ struct LagCommand: AsyncParsableCommand {
       A region without a current report is shown as unknown, and its last known values as lower bounds. \
       A gap is a warning until `meridian accept-loss` accepts it.
 
+      A terminal shows the verdict, one finding for each cause, and the links. A pipe gets all tables.
+
       Example, live: meridian lag --watch
       Example, as a check: meridian lag --warn 5s --crit 30s
       Example, before a failover: meridian lag --subs --namespace acme/orders
       Example, in a script: meridian lag --until-ok --max-wait 5m
 
       Exit code: 0 OK, 1 WARN, 2 CRIT, 3 UNKNOWN or invalid arguments. With --watch alone, it is 0 after Ctrl-C or SIGTERM.
-      """)
+      """, keywords: ["status", "watch"])
 
   @OptionGroup var regions: MeshOptions
   @OptionGroup var timeout: RegionTimeout
@@ -44,6 +46,8 @@ struct LagCommand: AsyncParsableCommand {
   @Option(help: "Maximum number of namespaces, and of subscriptions, to list.") var top = 10
   @Flag(help: "Show how stale the copies of replicated subscriptions are, and include them in the status.")
   var subs: Bool = false
+  @Flag(help: "On a terminal, also show the matrix, the namespaces, backups and recent decisions, as in a pipe.")
+  var all: Bool = false
   @Flag(help: "Show when links went down or recovered, and why.") var history = false
   @Flag(name: .customLong("no-color"), help: "Disable colored output, as the NO_COLOR variable does.") var noColor =
     false
@@ -104,7 +108,7 @@ struct LagCommand: AsyncParsableCommand {
       if json {
         try JSONOutput.print(LagDocument(lag: lag, verdict: verdict))
       } else {
-        Output.styled(screen.lines)
+        Output.styled(lines(of: screen))
       }
       return isOver ? .ok : verdict
     }
@@ -125,7 +129,7 @@ struct LagCommand: AsyncParsableCommand {
       if json {
         try JSONOutput.printLine(LagDocument(lag: lag, verdict: verdict))
       } else if terminal.isInteractive {
-        terminal.draw(["as of \(Clock.timeOfDay())   every \(watch ?? "1s"), Ctrl-C to exit", ""] + screen.lines)
+        terminal.draw(["as of \(Clock.timeOfDay())   every \(watch ?? "1s"), Ctrl-C to exit", ""] + lines(of: screen))
       } else {
         print("\(Clock.timeOfDay())  \(screen.summary)")
         fflush(nil)
@@ -135,6 +139,12 @@ struct LagCommand: AsyncParsableCommand {
       await interrupt.wait(atMost: interval)
     }
     return untilOk ? verdict : .ok
+  }
+
+  private func lines(of screen: LagScreen) -> [String] {
+    let links: [String] = LagScreen.tables(history: false, subscriptions: false)[0].columns.map(\.name)
+    let sortsOthers: Bool = tables.layout.sort.map { !links.contains($0.column) } == true
+    return Terminal.isOutputTerminal && !all && !sortsOthers ? screen.briefLines : screen.lines
   }
 
   private func endsWait(_ lag: MeshLag, _ thresholds: LagThresholds) -> Bool {

@@ -10,6 +10,7 @@ struct LagSource {
   private let link: (from: String, to: String)?
   private let namespace: String?
   private let withSubscriptions: Bool
+  private let data: String?
 
   init(_ options: MeshOptions, timeout: Duration, link: String?, namespace: String?, withSubscriptions: Bool = false)
     throws
@@ -19,7 +20,7 @@ struct LagSource {
       guard ends.count == 2 else { throw ValidationError("invalid --link: expected from:to, such as us:eu") }
       return (from: ends[0], to: ends[1])
     }
-    (self.namespace, self.withSubscriptions) = (namespace, withSubscriptions)
+    (self.namespace, self.withSubscriptions, data) = (namespace, withSubscriptions, options.localMesh.data)
     mesh = MeshClient(try options.regions(), timeout: timeout)
     memory = LagMemoryFile(data: options.data, explicit: options.isExplicit)
     collector = mesh.collector(memory: memory.load())
@@ -27,8 +28,9 @@ struct LagSource {
 
   /// - Parameter isWaiting: whether a link that does not exist yet counts as unknown instead of as an error.
   func collect(isWaiting: Bool, awaitsBacklogs: Bool = false) async throws -> MeshLag {
-    let lag = await collector.collect(
+    var lag = await collector.collect(
       withSubscriptions: withSubscriptions, awaitsBacklogs: awaitsBacklogs, nowMs: Clock.nowMs)
+    lag.selectors = RegionSelectors(mesh.regions, data: data, in: lag)
     memory.save(await collector.memory)
     var narrowed = lag.filtered(link: link, namespace: namespace)
     guard let link, narrowed.links.isEmpty, lag.regions.allSatisfy(\.isCurrent) else { return narrowed }

@@ -39,9 +39,10 @@ enum BookieServiceVerbs {
         }
         // One that is on its way out was confirmed before.
         if bookie["state"] != .string("draining") {
-          try confirmation.require(
+          try await confirmation.require(
             target.bookie,
-            "Bookie \(target.bookie) will receive no new entries, and its ledgers will be copied to other bookies"
+            "Bookie \(target.bookie) will receive no new entries, and its ledgers will be copied to other bookies",
+            in: session
           )
         }
         let call = AdminCall.put(LedgersCommand.path("autorecovery/decommission"), target.body)

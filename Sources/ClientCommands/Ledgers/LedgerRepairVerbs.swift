@@ -93,10 +93,10 @@ enum LedgerRepairVerbs {
         var ledger = try await target.summary(session)
         if ledger["state"] != .string("CLOSED") {
           let owner = LedgerFigures.owner(ledger)
-          try confirmation.require(
+          try await confirmation.require(
             "\(target.ledger)",
             "Ledger \(target.ledger)\(owner == "-" ? "" : " of \(owner)") is \(ledger["state"].text): its writer will "
-              + "be fenced")
+              + "be fenced", in: session)
           ledger = try await session.send(
             .put(LedgersCommand.path("ledger/recover"), query: target.query + [("confirm", "\(target.ledger)")]))
         }
@@ -132,10 +132,10 @@ enum LedgerRepairVerbs {
       try await target.options.withSession { session in
         let ledger = try await target.summary(session)
         let owner = LedgerFigures.owner(ledger)
-        try confirmation.require(
+        try await confirmation.require(
           "\(target.ledger)",
           "Ledger \(target.ledger)\(owner == "-" ? "" : " of \(owner)"), with \(LedgerFigures.entries(ledger)) "
-            + "entries, will be permanently deleted")
+            + "entries, will be permanently deleted", in: session)
         let answer = try await session.send(
           .delete(LedgersCommand.path("ledger/delete"), query: target.query + [("confirm", "\(target.ledger)")]))
         if target.options.json { try JSONOutput.print(answer) } else { print("ledger \(target.ledger) deleted") }
@@ -157,9 +157,8 @@ enum LedgerRepairVerbs {
 
     func run() async throws {
       let word = "delete all ledgers"
-      try confirmation.require(
-        word, "Every ledger in the region at \(options.region().adminURL) will be permanently deleted")
       try await options.withSession("Deleting all ledgers", timeout: .seconds(3600)) { session in
+        try await confirmation.require(word, "Every ledger will be permanently deleted", in: session)
         let answer = try await session.send(.put(LedgersCommand.path("ledger/format"), query: [("confirm", word)]))
         if options.json {
           try JSONOutput.print(answer)

@@ -96,6 +96,14 @@ struct AdminSession {
     return answer
   }
 
+  /// A sentence with the region before it, by the name that the region gives itself. A bookie knows no name.
+  func naming(_ sentence: String) async -> String {
+    let name: String? = (try? await send(.get("/meridian/v1/region"))).flatMap {
+      $0["name"] == .null ? nil : $0["name"].text
+    }
+    return "\(name.map { "Region \($0) at" } ?? "At") \(address): \(sentence)"
+  }
+
   /// Whether an error says that an item is missing, and not the topic or ledger that would contain it.
   /// - Parameter containerExists: asked only if the server sends no error codes, like Apache Pulsar and earlier releases.
   func isMissing(

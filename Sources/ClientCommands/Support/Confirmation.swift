@@ -24,6 +24,13 @@ package struct Confirmation: ParsableArguments {
     try Self.ask(for: word, consequence, or: "--confirm \(word.contains(" ") ? "'\(word)'" : word)")
   }
 
+  /// For a command that changes one region. The question names that region.
+  func require(_ word: String, _ consequence: String, in session: AdminSession) async throws {
+    guard confirm == nil else { return try require(word, consequence) }
+    let text: String = await session.naming(consequence)
+    try require(word, text)
+  }
+
   /// Returns if the word is typed on the terminal.
   /// - Parameter flag: what does it without asking.
   package static func ask(for word: String, _ consequence: String, or flag: String) throws {

@@ -92,7 +92,9 @@ struct TransactionsCommand: AsyncParsableCommand {
 
     func run(_ session: AdminSession) async throws {
       let before: TransactionSummary = try await session.decode(.get(target.path))
-      if let warning = TransactionText.abortWarning(for: before) { try confirmation.require(before.id, warning) }
+      if let warning = TransactionText.abortWarning(for: before) {
+        try await confirmation.require(before.id, warning, in: session)
+      }
       let after: TransactionSummary = try await session.decode(.post("\(target.path)/abort"))
       if target.options.json { return try JSONOutput.print(after) }
       Output.line("Transaction \(after.id) is \(after.state).")
@@ -108,7 +110,8 @@ struct TransactionsCommand: AsyncParsableCommand {
     @OptionGroup var confirmation: Confirmation
 
     func run(_ session: AdminSession) async throws {
-      try confirmation.require(role, "The messages of all open transactions of role \(role.shown) will be discarded")
+      try await confirmation.require(
+        role, "The messages of all open transactions of role \(role.shown) will be discarded", in: session)
       let result: RoleAbortResult = try await session.decode(
         .post("\(TransactionsCommand.base)/abort", query: [("role", role)]))
       if target.options.json { return try JSONOutput.print(result) }

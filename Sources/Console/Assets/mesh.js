@@ -39,9 +39,11 @@ function describeRegion(region, local, active) {
   const isLocal = region.name === local;
   const [state, caption] = region.isPulsar
     ? [STATES.local, "Apache Pulsar"]
-    : region.isCurrent
-      ? [STATES.ok, isLocal ? "Up · this region" : region.via ? `Up · heard via ${region.via}` : "Up"]
-      : [STATES.unknown, `Unknown · ${age(region.ageSeconds)}`];
+    : region.isCurrent && region.troubledMembers
+      ? [STATES.warning, `${format.counted(region.troubledMembers.length, "member")} down`]
+      : region.isCurrent
+        ? [STATES.ok, isLocal ? "Up · this region" : region.via ? `Up · heard via ${region.via}` : "Up"]
+        : [STATES.unknown, `Unknown · ${age(region.ageSeconds)}`];
   return { ...region, isLocal, state, caption, isActive: active.some((group) => group.region === region.name) };
 }
 
@@ -86,7 +88,8 @@ function linkState({ lag, isCurrent, verdict }, destination) {
 function headline(verdict, regions, links) {
   const silent = regions.filter((region) => region.state === STATES.unknown).map((region) => region.name);
   const troubled = links.filter((link) => link.state !== STATES.ok);
-  const [state] = [levelState(verdict), troubled[0]?.state, silent.length > 0 && STATES.unknown]
+  const degraded = regions.filter((region) => region.state === STATES.warning).map((region) => region.name);
+  const [state] = [levelState(verdict), troubled[0]?.state, degraded.length > 0 && STATES.warning, silent.length > 0 && STATES.unknown]
     .filter(Boolean)
     .sort((a, b) => urgency(b) - urgency(a));
   const titled = (title) => ({ state, title });
@@ -98,6 +101,7 @@ function headline(verdict, regions, links) {
     const others = troubled.length - named.length;
     return titled(`${label}: ${named.join(" and ")}${others ? `. Check ${format.counted(others, "other link")} too.` : ""}`);
   }
+  if (degraded.length && verdict !== "CRIT") return titled(`Members are down in ${degraded.join(" and ")}`);
   if (verdict !== "OK") return titled("The mesh needs attention");
   if (!links.length) return { state: STATES.local, title: "No namespace is replicated yet" };
   return titled(`Replication is healthy across ${regions.length} regions`);

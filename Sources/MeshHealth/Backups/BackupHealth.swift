@@ -66,7 +66,7 @@ struct BackupHealth: Encodable, Sendable, Equatable {
 
   private var remedy: String {
     guard isCurrent else { return "`meridian backup list` reads the window from the store." }
-    let status: String = "`meridian backup status \(report.namespace)` in \(region)"
+    let status: String = "`meridian backup status \(report.namespace) --context \(region)`"
     if report.damage != nil { return "Find the damaged objects with `meridian backup verify`, and see \(status)." }
     return report.isLate ? "Unsaved messages stay on the bookies and use disk space. See \(status)." : "See \(status)."
   }

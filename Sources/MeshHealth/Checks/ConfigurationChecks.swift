@@ -1,3 +1,5 @@
+import Catalog
+
 /// Compares how the regions are configured, by their reports.
 struct ConfigurationChecks {
   let statuses: [RegionStatus]
@@ -5,7 +7,7 @@ struct ConfigurationChecks {
   let policies: [String: [String: [String: String]]]
 
   var findings: [Finding] {
-    [incomplete, closed, statuses.flatMap(restores), statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 }
+    [incomplete, statuses.flatMap(restores), statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 }
   }
 
   private var incomplete: [Finding] {
@@ -17,23 +19,14 @@ struct ConfigurationChecks {
     }
   }
 
-  private var closed: [Finding] {
-    statuses.filter { $0.isClosed == true }.map {
-      Finding(
-        .closed, .warning, of: .init(region: $0.region), "the region is closed to clients until its refill ends",
-        remedy:
-          "Run `meridian mesh rebuild mesh.yaml --region \($0.region)`. Without a mesh file, refill each namespace; "
-          + "docs/guides/rebuild-a-region.md has the steps.")
-    }
-  }
-
   private func restores(in status: RegionStatus) -> [Finding] {
     (status.restoring ?? []).map {
       Finding(
         .restore, .warning, of: .init(region: status.region, namespace: $0),
         "the restore into \($0) is unfinished, so its topics are closed to clients",
         remedy:
-          "If its command has stopped, repeat it in the active region, or run `meridian backup abandon-restore \($0)`.")
+          "If its command has stopped, repeat it in the active region, or run "
+          + "`meridian backup abandon-restore \($0) --context \(status.region)`.")
     }
   }
 
@@ -42,7 +35,7 @@ struct ConfigurationChecks {
       let step: String =
         cursor.remote == status.region
         ? "A broker with the wrong cluster name created it. Delete it with `meridian topics unsubscribe "
-          + "\(cursor.topic) -s pulsar.repl.\(cursor.remote) --force`."
+          + "\(ShellWord.quoted(cursor.topic)) -s pulsar.repl.\(status.region) --force --context \(status.region)`."
         : """
         To send the backlog, add \(cursor.remote) to the namespace's replication clusters. To delete the \
         cursor, add that cluster and then remove it.

@@ -11,6 +11,10 @@ extension Finding {
     case lastKnownCertificate
     /// A rebuilt region does not admit clients yet.
     case closed
+    /// The active region of a namespace is closed to clients.
+    case outage
+    /// Members that a region itself reports as not up.
+    case troubledMembers
     case restore
     /// A region may lack acknowledged messages, or a standby has discarded some.
     case doubt, discards
@@ -21,7 +25,7 @@ extension Finding {
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic
-    case members, etcd, revocations
+    case members, etcd, revocations, witness
 
     // Before a failover.
     case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary, transactionQuorum

@@ -8,13 +8,17 @@ extension [Finding] {
   /// The verdict of `meridian lag`, the start screen and the console.
   /// - Parameter onlyNamespaces: counts the lag of namespaces instead of that of whole links.
   func verdict(onlyNamespaces: Bool = false) -> MeshLag.Verdict {
-    let counted: [Finding] = with(
+    counted(onlyNamespaces: onlyNamespaces).map(\.severity.verdict).max() ?? .ok
+  }
+
+  /// The findings that decide that verdict.
+  func counted(onlyNamespaces: Bool) -> [Finding] {
+    with(
       onlyNamespaces ? .namespaceLag : .linkLag, .report, .epochs, .canary, .certificate, .certificateRenewal, .gap,
       .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
       .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs, .doubt, .discards,
-      .order, .sharedAddress)
-    return counted.map(\.severity.verdict).max() ?? .ok
+      .order, .sharedAddress, .outage)
   }
 
   /// The verdict of each link, by ``MeshLag/Link/subject``.
@@ -40,8 +44,9 @@ extension [Finding] {
   /// The notices below the tables of `meridian lag`.
   var notices: [(isWarning: Bool, text: String)] {
     let warnings: [String] = with(.linkWarning).map { "\($0.subject.link): \($0.text)" }
+    let regions: [String] = with(.closed, .troubledMembers).map { "In \($0.subject.link), \($0.sentences)" }
     let others: [String] =
-      warnings
+      warnings + regions
       + (with(.withheld) + with(.truncatedReport)).map {
         $0.code == .withheld ? "\($0.text)." : $0.sentences
       }

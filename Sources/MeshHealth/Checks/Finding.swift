@@ -34,6 +34,16 @@ package struct Finding: Sendable, Equatable {
     case certificate(CertificateEnd)
   }
 
+  /// What a finding follows from, so that a terminal can show one finding for each cause.
+  enum Cause: Sendable, Equatable {
+    /// Each of these has the name of a voter.
+    case silence(String), storage(String), address(String), vote(String)
+    /// With the standbys.
+    case ineligible([String])
+    /// A member of the subject's region may be down.
+    case members
+  }
+
   private static let shownItems: Int = 10
 
   package let code: Code
@@ -43,10 +53,11 @@ package struct Finding: Sendable, Equatable {
   /// The topics, subscriptions or roles that it concerns.
   package let items: [String]
   /// Empty if there is nothing to do.
-  package let remedy: String
+  package internal(set) var remedy: String
   /// A short form for summaries.
   let headline: String?
   private(set) var evidence: Evidence?
+  private(set) var cause: Cause?
 
   package init(
     _ code: Code, _ severity: Severity, of subject: Subject = Subject(), _ text: String, items: [String] = [],
@@ -62,8 +73,14 @@ package struct Finding: Sendable, Equatable {
     return finding
   }
 
+  func caused(by cause: Cause?) -> Finding {
+    var finding: Finding = self
+    finding.cause = cause
+    return finding
+  }
+
   package func rated(_ severity: Severity) -> Finding {
-    Finding(code, severity, of: subject, text, items: items, remedy: remedy, headline: headline)
+    Finding(code, severity, of: subject, text, items: items, remedy: remedy, headline: headline).caused(by: cause)
   }
 
   /// As the plan of an operation prints it.

@@ -19,12 +19,14 @@ struct InspectionChecks {
         all.append(
           Finding(
             .region, seen.brokers.isEmpty ? .critical : .ok, of: subject,
-            "\(region.name), brokers: \(seen.brokers.count)", remedy: "Start a broker."))
+            "\(region.name), brokers: \(seen.brokers.count)",
+            remedy: lag.deployment(of: region.name).start(region.name) ?? "Start a broker."))
         all += seen.brokers.flatMap { broker($0, of: region.name) }
         all += settings(of: subject, seen) + storage(of: subject, seen) + objectStores(of: subject, seen)
         all += TransactionChecks(subject: subject, answer: seen.transactions).findings
         versions.formUnion(seen.brokers.compactMap(\.version))
-        let members = MemberChecks(subject: subject, answer: seen.members)
+        let members = MemberChecks(
+          subject: subject, answer: seen.members, deployment: lag.deployment(of: region.name), etcdURL: seen.etcdURL)
         all += members.findings
         versions.formUnion(members.versions)
       }
@@ -35,7 +37,11 @@ struct InspectionChecks {
       Finding(
         .versions, versions.count == 1 ? .ok : .warning, of: .init(region: facts.observer),
         versions.sorted().joined(separator: ", "),
-        remedy: "Finish the upgrade, one process at a time; `meridian members list` shows the versions.")
+        remedy: "Finish the upgrade, one process at a time."
+          + facts.regions.keys.sorted().prefix(3).map {
+            " The versions in \($0): `meridian members list --context \($0)`."
+          }
+          .joined())
     ]
   }
 
@@ -55,22 +61,23 @@ struct InspectionChecks {
 
   private func uninspected(_ region: MeshLag.Region) -> Finding {
     let subject: Finding.Subject = .init(region: region.name)
+    let start: String? = region.httpStatus == nil ? lag.deployment(of: region.name).start(region.name) : nil
     guard !region.wasAsked else {
       return Finding(
         .region, .unknown, of: subject, "\(region.adminUrl): \(region.problem ?? "no answer")",
-        remedy: Self.remedy(region.httpStatus))
+        remedy: start ?? Self.remedy(region.httpStatus))
     }
     guard region.isCurrent else {
       return Finding(
         .region, .unknown, of: subject,
         region.ageSeconds.map { "last report \(Humanize.seconds($0)) ago" } ?? "no report yet",
-        remedy: "Check that the region is running and that its links are up.")
+        remedy: start ?? "Check that the region is running and that its links are up.")
     }
     return Finding(
       .region, .notice, of: subject,
       "status was relayed by \(region.via ?? "another region"), so the brokers were not checked",
       remedy: facts.observer == nil
-        ? "To check its brokers and storage too, add its --context or --admin-url."
+        ? "To check them too, add the --context or --admin-url of \(region.name)."
         : "To check its brokers and storage, open the console of \(region.name).")
   }
 
@@ -88,7 +95,8 @@ struct InspectionChecks {
         Finding(
           .address, .critical, of: subject, problem,
           remedy: "Clients cannot use this broker. Check that it is running, and correct its advertised address, DNS "
-            + "or the firewall.")
+            + "or the firewall."
+        ).caused(by: .members)
       }
     let observer: String = facts.observer == nil ? "this machine" : "the answering broker"
     let clock: Finding? = broker.skewMs.map {
@@ -96,10 +104,12 @@ struct InspectionChecks {
         .clock, $0 < 1000 ? .ok : .warning, of: subject, "\($0) ms offset from \(observer)'s clock",
         remedy: "Run NTP on the broker and on \(observer); expiry and seeking by time use the broker's clock.")
     }
-    let health: Finding? = broker.health.map {
-      Finding(
-        .storage, $0 == "ok" ? .ok : .critical, of: subject, $0,
-        remedy: "Fix the storage error shown; run `meridian bookie list` to check the bookies.")
+    let health: Finding? = broker.health.map { text in
+      let canWrite: Bool = text.hasPrefix("ok, but")
+      return Finding(
+        .storage, text == "ok" ? .ok : .critical, of: subject, canWrite ? "writes succeed\(text.dropFirst(2))" : text,
+        remedy: "Fix the storage error shown, and check the bookies: `meridian bookie list --context \(region)`."
+      ).caused(by: canWrite && text.contains(" down") ? .members : nil)
     }
     return [address, clock, health].compactMap { $0 }
   }
@@ -124,7 +134,8 @@ struct InspectionChecks {
   private func storage(of subject: Finding.Subject, _ seen: InspectionFacts.Region) -> [Finding] {
     func finding(_ code: Finding.Code, _ result: Result<(Bool, String), Failure>, _ remedy: String) -> Finding {
       switch result {
-      case .success((let isWell, let text)): Finding(code, isWell ? .ok : .warning, of: subject, text, remedy: remedy)
+      case .success((let isWell, let text)):
+        Finding(code, isWell ? .ok : .warning, of: subject, text, remedy: remedy).caused(by: .members)
       case .failure(let failure): Finding(code, .unknown, of: subject, "\(failure)", remedy: remedy)
       }
     }
@@ -138,13 +149,15 @@ struct InspectionChecks {
       guard status.isEnabled, status.auditor != nil else { return (false, "\(text); auto-recovery is not running") }
       return (status.underReplicatedLedgers == 0, text)
     }
+    let here: String = "--context \(subject.region ?? "")"
     return [
       finding(
         .owners, owners,
-        "Start a broker that the namespace's isolation policy allows; `meridian bundles list` shows which broker "
-          + "owns each bundle."),
+        "Start a broker that the namespace's isolation policy allows, and check the owners: `meridian bundles list \(here)`."
+      ),
       finding(
-        .copies, copies, "Start the bookies that are down, and follow the repair with `meridian autorecovery status`."),
+        .copies, copies,
+        "Start the bookies that are down, and follow the repair: `meridian autorecovery status \(here)`."),
     ]
   }
 
@@ -175,7 +188,7 @@ struct InspectionChecks {
       remedy: "Ledgers that are stored only there cannot be read. Check the store, its address and the credentials.")
   }
 
-  private static func remedy(_ httpStatus: Int?) -> String {
+  static func remedy(_ httpStatus: Int?) -> String {
     switch httpStatus {
     case 401:
       "The region rejected the credentials. Use a token or certificate of that region; `meridian context add` stores one "

@@ -29,21 +29,27 @@ struct LinkChecks {
   private func state(of link: MeshLag.Link) -> Finding {
     let own: LinkLag = link.lag
     let via: String = own.via.map { " (relayed via \($0.joined(separator: ",")))" } ?? ""
-    let suspect: String =
-      own.isIndirect == true ? "each link of the path" : "`meridian clusters get \(own.to)` and the network path"
+    let name: String = link.subject.link
+    let next: String =
+      own.isIndirect == true
+      ? "Check each link of the path: `meridian links list --context \(link.from)`."
+      : own.state == .down
+        ? "Find the step that fails: `meridian links test \(name)`." : "See its details: `meridian links show \(name)`."
     let cause: String? = own.state == .behind ? LoadChecks(lag: lag).cause(from: link.from, to: own.to) : nil
     return Finding(
       own.isIndirect == true ? .path : .link, own.state == .ok || own.state == .catchingUp ? .ok : .warning,
       of: link.subject, "\(own.state.rawValue)\(via) \(own.reason)",
       remedy: own.pausedTopics != nil && own.state == .behind
-        ? "A pause holds back messages. `meridian replication pauses` shows how to resume."
-        : cause ?? "Check \(suspect); `meridian lag` shows the backlog.")
+        ? "A pause holds back messages. See how to resume: `meridian replication pauses --context \(link.from)`."
+        : cause ?? next)
   }
 
   private func pauses(of region: String, _ links: [MeshLag.Link]) -> [Finding] {
     let severity: Finding.Severity = links.contains { $0.lag.pausedTopics != nil } ? .warning : .notice
     return links.map(\.lag).pauses(in: lag.namespace).map {
-      Finding(.pause, severity, of: .init(region: region), $0.summary, remedy: $0.remedy(in: region))
+      Finding(
+        .pause, severity, of: .init(region: region), $0.summary,
+        remedy: "To resume: \($0.scope.resumeCommand) --context \(region)")
     }
   }
 

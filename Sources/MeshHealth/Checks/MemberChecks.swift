@@ -1,12 +1,31 @@
 import Members
 
 /// Checks that every process of a region is present and reachable.
-struct MemberChecks {
+package struct MemberChecks {
   /// A restart takes less. Noticing the loss takes the rest of a minute.
   private static let graceMs: Int64 = 40_000
 
   let subject: Finding.Subject
   let answer: Result<MemberList, InspectionFacts.Failure>
+  let deployment: Deployment
+  let etcdURL: String?
+
+  private var region: String { subject.region ?? "" }
+
+  /// The names for a region's report, from ``Roster/troublesSinceMs``. A restart is too short to appear.
+  package static func troubled(_ sinceMs: [String: Int64], nowMs: Int64) -> [String] {
+    sinceMs.filter { nowMs &- $0.value >= graceMs }.keys.sorted().prefix(20).map { key in
+      let parts: [Substring] = key.split(separator: "/", maxSplits: 1)
+      guard parts.count == 2, let kind = Member.Kind(rawValue: String(parts[0])) else { return "a new \(key)" }
+      return label(of: Member(kind, String(parts[1])))
+    }
+  }
+
+  private static func label(of member: Member) -> String {
+    member.name.hasPrefix(member.kind.rawValue) ? member.name : "\(member.kind) \(member.name)"
+  }
+
+  private func withEtcd(_ arguments: String) -> String { deployment.withEtcd(arguments, at: etcdURL) }
 
   /// Of the running bookies and proxies. Brokers report their own.
   var versions: [String] {
@@ -28,7 +47,8 @@ struct MemberChecks {
   }
 
   private func unread(_ reason: String) -> Finding {
-    Finding(.members, .unknown, of: subject, reason, remedy: "Check etcd with `meridian etcd members`.")
+    Finding(
+      .members, .unknown, of: subject, reason, remedy: "Check the etcd of \(region): \(withEtcd("etcd members")).")
   }
 
   private func members(_ list: MemberList) -> [Finding] {
@@ -39,32 +59,19 @@ struct MemberChecks {
     }
     var all: [Finding] = list.metadataProblem.map { [unread($0)] } ?? []
     all += list.members.filter { $0.state != .up }.map {
-      finding("\($0.kind) \($0.name) is \($0.state): \($0.problem ?? "")", sinceMs: $0.sinceMs, Self.remedy(for: $0))
+      finding(
+        "\(Self.label(of: $0)) is \($0.state): \($0.problem ?? "")", sinceMs: $0.sinceMs,
+        deployment.repair($0, of: region, etcdURL: etcdURL))
     }
     all += list.shortages.map {
       finding(
         "only \($0.known) of \($0.expected) \($0.kind) processes have started", sinceMs: $0.sinceMs,
-        "Read the log of the \($0.kind) that does not start, or lower the number with `meridian members expect`.")
+        deployment.start(region)
+          ?? "Read the log of the \($0.kind) that does not start, or lower the number with `meridian members expect`.")
     }
     guard all.isEmpty, list.members.count > 1 else { return all }
     let counts: [String] = Member.Kind.allCases.map { kind in "\(kind): \(list.members.count { $0.kind == kind })" }
     return [Finding(.members, .ok, of: subject, counts.joined(separator: ", "))]
-  }
-
-  private static func remedy(for member: Member) -> String {
-    switch (member.state, member.kind) {
-    case (_, .etcd):
-      "Start \(member.name), and check its disk and network. With an empty volume, `meridian etcd run` rejoins by itself. If its data "
-        + "is damaged, run `meridian etcd replace \(member.name)`."
-    case (.missing, .bookie):
-      "Start \(member.name). If its disks are lost, run `meridian bookie replace \(member.name)`; to remove it, "
-        + "`meridian ledgers decommission \(member.name)`."
-    case (.missing, _):
-      "Start \(member.name). If it was removed on purpose, run `meridian members remove \(member.name)`."
-    case (.crashing, _): "Read the log of \(member.name), and check its memory limit."
-    case (.recovering, _): "Stop no other bookie, and follow the repair with `meridian ledgers underreplicated`."
-    default: "Check the advertised address and the certificate of \(member.name), and the firewall."
-    }
   }
 
   private func etcd(_ list: MemberList) -> [Finding] {
@@ -72,8 +79,8 @@ struct MemberChecks {
       Finding(
         .etcd, .critical, of: subject, "etcd has raised the alarm \(alarm), and refuses writes",
         remedy: alarm == "NOSPACE"
-          ? "Run `meridian etcd clear-alarm`, or raise etcd's quota."
-          : "Run `meridian etcd members`, which shows the member to replace.")
+          ? "Free space, or raise etcd's quota if this is not enough: \(withEtcd("etcd clear-alarm"))."
+          : "Find the member to replace: \(withEtcd("etcd members")).")
     }
     if let problem = list.etcdProblem {
       all.append(

@@ -45,7 +45,8 @@ struct NamespaceChecks {
       "\(row.lag.namespace) from \(row.from) to \(row.lag.to) uses \(status.isComplete ? "" : "at least ")"
       + usage.compactMap { $0 }.joined(separator: " and ")
     let effect: String = status.limit.action == .hold ? "producers are held" : "the oldest messages are dropped"
-    let remedy: String = "Repair the link, or raise the limit with `meridian namespaces set-replication-backlog-limit`."
+    let remedy: String =
+      "Repair the link, or raise the limit in \(row.from) with `meridian namespaces set-replication-backlog-limit`."
     guard !status.isReached else {
       return Finding(
         .backlogLimit, .critical, of: row.subject, "\(start). The limit was reached: \(effect)", remedy: remedy,

@@ -20,6 +20,7 @@ struct RegionChecks {
             remedy: "Query the region directly to see all of them."))
       }
       all += (region.certificates ?? []).map { certificate($0, of: region.name, isCurrent: region.isCurrent) }
+      all += closure(of: region.name) + members(of: region.name)
     }
     return all
       + lag.silentSources.filter { !$0.description.isEmpty }.map {
@@ -27,7 +28,31 @@ struct RegionChecks {
       }
   }
 
-  private func certificate(_ end: CertificateEnd, of region: String, isCurrent: Bool) -> Finding {
+  private func closure(of region: String) -> [Finding] {
+    guard lag.closedRegions.contains(region) else { return [] }
+    let subject: Finding.Subject = .init(region: region)
+    let closed: Finding = Finding(
+      .closed, .warning, of: subject, "the region is closed to clients until its refill ends",
+      remedy:
+        "Finish its rebuild: `meridian mesh rebuild mesh.yaml --region \(region)`. Without a mesh file, refill each "
+        + "namespace with `meridian replication refill`, or open the region with `meridian replication open`.")
+    let stopped: [String] = lag.replicatedNamespaces.filter { lag.activeRegions[$0] == region }
+    guard !stopped.isEmpty else { return [closed] }
+    let text: String = "\(region), the active region of \(Humanize.namespaces(stopped)), is closed to clients"
+    return [closed, Finding(.outage, .critical, of: subject, text, remedy: closed.remedy, headline: text)]
+  }
+
+  private func members(of region: String) -> [Finding] {
+    guard let names = lag.troubledMembers[region], !names.isEmpty else { return [] }
+    return [
+      Finding(
+        .troubledMembers, .warning, of: .init(region: region),
+        "\(Humanize.list(names)) \(names.count == 1 ? "is" : "are") down or impaired",
+        remedy: "Find the repair: `meridian doctor --context \(region)`.")
+    ]
+  }
+
+  func certificate(_ end: CertificateEnd, of region: String, isCurrent: Bool) -> Finding {
     let left: Double = (Double(end.expiresAtMs) - Double(lag.asOfMs)) / 1000
     let days: Int64 = Int64(left / 86_400)
     let state: String = left <= 0 ? "has expired" : "expires in \(Humanize.seconds(left))"
@@ -36,7 +61,7 @@ struct RegionChecks {
       isCurrent ? code : .lastKnownCertificate,
       .init(thresholds.judge(end, nowMs: lag.asOfMs)), of: .init(region: region),
       "\(end.file) expires in \(Humanize.counted(days, "day"))",
-      remedy: "Issue a new certificate with `meridian certs issue`; it is reloaded without a restart.",
+      remedy: lag.deployment(of: region).renewal(in: region),
       headline: "\(region): the certificate in \(end.file) \(state)"
     ).with(.certificate(end))
   }

@@ -10,7 +10,8 @@ struct StalledTopicChecks {
     Finding(
       .abandonedTransaction, .warning, of: .init(region: held.region, namespace: held.namespace),
       "transaction \(held.id) from before a failover is idle, and holds back \(held.topic) in \(held.region)",
-      remedy: "If no application will commit it, run `meridian transactions abort \(held.id)` in \(held.region). "
+      remedy:
+        "If no application will commit it, run `meridian transactions abort \(held.id) --context \(held.region)`. "
         + TransactionChecks.abortWarning,
       headline: "an idle transaction holds back \(held.namespace)")
   }

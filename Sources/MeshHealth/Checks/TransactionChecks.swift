@@ -1,3 +1,4 @@
+import Catalog
 import Statistics
 
 /// Finds the topics that a transaction has held back for long, and the transactions that a failover can tear.
@@ -9,6 +10,8 @@ package struct TransactionChecks {
 
   let subject: Finding.Subject
   let answer: Result<TransactionList, InspectionFacts.Failure>
+
+  private var here: String { "--context \(subject.region ?? "")" }
 
   var findings: [Finding] {
     switch answer {
@@ -45,11 +48,12 @@ package struct TransactionChecks {
     return Finding(
       .heldBackTopic, .warning, of: subject,
       "transaction \(row.id) has held back \(longest.topic)\(others) for \(Humanize.seconds(longest.seconds))",
-      remedy: "Run `meridian transactions show \(row.id)`. If no application will end it, run `meridian transactions "
-        + "abort \(row.id)`. \(Self.abortWarning)")
+      remedy:
+        "Run `meridian transactions show \(ShellWord.quoted(row.id)) \(here)`. If no application will end it, run "
+        + "`meridian transactions abort \(ShellWord.quoted(row.id)) \(here)`. \(Self.abortWarning)")
   }
 
   private func unchecked(_ text: String) -> Finding {
-    Finding(.unchecked, .notice, of: subject, text, remedy: "Run `meridian transactions list` to try again.")
+    Finding(.unchecked, .notice, of: subject, text, remedy: "Try again: `meridian transactions list \(here)`.")
   }
 }

@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import EventLoops
+import Members
 import Statistics
 
 /// Collects the facts for `meridian doctor`. It changes nothing.
@@ -28,7 +29,14 @@ package struct Doctor: Sendable {
     (self.mesh, self.listener, self.isStrict) = (mesh, listener, isStrict)
   }
 
-  package func run() async -> [DoctorRow] {
+  package func run() async -> [DoctorRow] { await report().rows }
+
+  /// - Parameters:
+  ///   - data: the directory of a local mesh, if the operator has given one.
+  ///   - peer: the operator's endpoint for a witness that is not among the selected regions.
+  package func report(data: String? = nil, peer: (String) throws -> RegionEndpoint? = { _ in nil }) async
+    -> DoctorReport
+  {
     let view: MeshView = await settledView()
     let asked: [(name: String, index: Int)] = view.members.filter(\.region.answered).compactMap { member in
       member.answer.map { (member.region.name, $0) }
@@ -47,7 +55,32 @@ package struct Doctor: Sendable {
       if let index = mesh.regions.firstIndex(where: { $0.name == name }) { witnesses.append((name, index)) }
     }
     await readRevocations(in: witnesses, into: &facts)
-    return DoctorRow.all(in: HealthFacts(view, nowMs: WallClock.nowMs(), inspection: facts), isStrict: isStrict)
+    for witness in view.witnesses {
+      facts.witnesses[witness.name] = await InspectionFacts.ask {
+        try await inspect(witness: witness.name, at: witness.answer.map { mesh.regions[$0] } ?? peer(witness.name))
+      }
+    }
+    var health: HealthFacts = HealthFacts(view, nowMs: WallClock.nowMs(), inspection: facts)
+    for case (let name, .success(let witness)) in facts.witnesses { health.lag.deployments[name] = witness.deployment }
+    health.lag.selectors = RegionSelectors(mesh.regions, data: data, in: health.lag)
+    return DoctorReport(health, isStrict: isStrict)
+  }
+
+  private func inspect(witness name: String, at endpoint: RegionEndpoint?) async throws -> InspectionFacts.Witness {
+    guard let endpoint else { throw InspectionFacts.Failure(description: "it has no context") }
+    let client: AdminClient = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: mesh.timeout)
+    defer { client.close() }
+    let reports: MeshReports = try await client.get("/meridian/v1/mesh/reports")
+    guard reports.local.region == name else {
+      throw InspectionFacts.Failure(description: "\(endpoint.adminURL) belongs to \(reports.local.region)")
+    }
+    var health: String = ""
+    do { health = try await client.text("/admin/v2/brokers/health", query: ["details": "true"]) } catch {
+      health = "\(error)"
+    }
+    return InspectionFacts.Witness(
+      health: health, certificates: reports.local.report.certificates ?? [],
+      deployment: Deployment(reports.local.deployment))
   }
 
   private func settledView() async -> MeshView {
@@ -64,7 +97,7 @@ package struct Doctor: Sendable {
     let (brokers, settings) = try await BrokerProbe(
       region: region, endpoint: mesh.regions[index], client: client, listener: listener, timeout: mesh.timeout
     ).run()
-    return await InspectionFacts.Region(
+    var seen: InspectionFacts.Region = await InspectionFacts.Region(
       brokers: brokers, settings: .success(settings),
       owners: InspectionFacts.ask { try await client.get("/meridian/v1/bundles") },
       recovery: InspectionFacts.ask { try await client.get("/api/v1/autorecovery/details") },
@@ -74,6 +107,15 @@ package struct Doctor: Sendable {
           "/meridian/v1/transactions", query: ["olderThanSeconds": "\(TransactionChecks.heldBackSeconds)"])
       },
       members: InspectionFacts.ask { try await client.get("/meridian/v1/members") })
+    if case .success(let list) = seen.members,
+      list.etcdProblem != nil || !list.etcdAlarms.isEmpty
+        || list.members.contains(where: { $0.kind == .etcd && $0.state != .up })
+    {
+      let settings: [String: String]? = try? await client.get(
+        "/admin/v2/brokers/internal-configuration", as: [String: String].self)
+      seen.etcdURL = settings?["metadataStoreUrl"]
+    }
+    return seen
   }
 
   private func readRevocations(in regions: [(name: String, index: Int)], into facts: inout InspectionFacts) async {

@@ -16,6 +16,8 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
   package let advice: String?
   /// What can be done about a notice.
   package let hint: String?
+  /// The commands in the advice or the hint that can be pasted, in its order; nil if there are none.
+  package let commands: [String]?
 
   /// The rows of each region, and then those of namespaces and of the whole mesh.
   static func all(in facts: HealthFacts, isStrict: Bool = false) -> [DoctorRow] {
@@ -29,7 +31,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
       .flatMap(\.value).compactMap { DoctorRow($0) }
   }
 
-  private init?(_ finding: Finding) {
+  init?(_ finding: Finding) {
     guard let name = Self.name(of: finding) else { return nil }
     let owner: String = Self.region(of: finding) ?? finding.subject.namespace ?? "mesh"
     (of, check, found) = (owner + (finding.subject.broker.map { " \($0)" } ?? ""), name, finding.text)
@@ -37,7 +39,9 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     let isFault: Bool = finding.severity > .notice && ![.pause, .certificateRenewal].contains(finding.code)
     status = isFault ? .fail : finding.severity == .ok ? .ok : .notice
     advice = isFault ? finding.remedy : nil
-    hint = status == .notice ? finding.remedy : nil
+    hint = status == .notice && !finding.remedy.isEmpty ? finding.remedy : nil
+    let pasteable: [String] = Remedy(finding.remedy).commands
+    commands = pasteable.isEmpty ? nil : pasteable
   }
 
   private static func region(of finding: Finding) -> String? {
@@ -48,7 +52,8 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
   private static func name(of finding: Finding) -> String? {
     let to: String = finding.subject.to ?? ""
     return switch finding.code {
-    case .region, .clock, .storage, .settings, .owners, .copies, .versions, .retention, .members, .etcd, .revocations:
+    case .region, .clock, .storage, .settings, .owners, .copies, .versions, .retention, .members, .etcd, .revocations,
+      .witness:
       finding.code.rawValue
     case .link, .path, .canary: "\(finding.code.rawValue) to \(to)"
     case .gap: "gaps to \(to)"

@@ -2,6 +2,7 @@ import AdminClient
 import Catalog
 import Members
 import Statistics
+import Transport
 
 /// What the doctor found out by asking brokers, beyond the regions' reports.
 struct InspectionFacts: Sendable {
@@ -36,11 +37,20 @@ struct InspectionFacts: Sendable {
     var objectStores: Result<[ObjectStoreCheck], Failure>
     var transactions: Result<TransactionList, Failure> = .success(TransactionList(isEnabled: false))
     var members: Result<MemberList, Failure> = .success(MemberList(asOfMs: 0))
+    /// Nil unless a remedy needs it, and the role may read it.
+    var etcdURL: String?
+  }
+
+  struct Witness: Sendable {
+    let health: String
+    let certificates: [CertificateEnd]
+    var deployment: Deployment = .processes
   }
 
   /// The region whose broker collected the facts; nil for the command line.
   var observer: String?
   var regions: [String: Result<Region, Failure>] = [:]
+  var witnesses: [String: Result<Witness, Failure>] = [:]
   /// The shared policies of the namespaces that differ, by namespace and region.
   var policies: [String: [String: [String: String]]] = [:]
   /// Why policies could not be read, by region.

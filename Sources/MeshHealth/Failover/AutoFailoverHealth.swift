@@ -87,7 +87,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
 
   var findings: [Finding] {
     let all: [Finding] =
-      service + absences + fitness.map { finding($0.severity, $0.text, remedy: $0.remedy) } + readiness
+      service + absences + fitness.map { finding($0.severity, $0.text, remedy: $0.remedy).caused(by: $0.cause) }
+      + readiness
       + unusedDecisions
     return all.atLeast(.warning).isEmpty
       ? [Finding(.autoFailover, .ok, of: .init(namespace: namespace), summary)] + all : all
@@ -98,6 +99,24 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     let own: VoterReport? = reports.first { $0.voter == activeRegion && $0.term == latest.term && !$0.lacksLease }
     return (own?.replacedWithoutLoss ?? []).filter { silentVoters.contains($0) }
   }
+
+  /// Whether nothing is known to keep the active region from serving.
+  var isServed: Bool { service.isEmpty && fitness.atLeast(.critical).isEmpty }
+
+  /// Whether an eligible standby has every message that a synchronous quorum has acknowledged.
+  var promisesEveryMessage: Bool { mode == .enforcing && !latest.policy.allowsLoss && latest.takeover == nil }
+
+  /// Who moved the namespace and why, if that was within the last hour.
+  var recentMove: String? {
+    decisions.first { $0.kind == "promoted" && $0.ageSeconds < 3600 }.map {
+      "\(namespace): \(Humanize.seconds($0.ageSeconds)) ago, \($0.voter) \($0.text)."
+    }
+  }
+
+  var silentWitness: String? { latest.policy.witness.flatMap { silentVoters.contains($0) ? $0 : nil } }
+
+  /// The voters that `name` does not answer.
+  func voters(missing name: String) -> [String] { reports.filter { $0.silentVoters.contains(name) }.map(\.voter) }
 
   private var status: String { "`meridian failover status \(namespace)`" }
 
@@ -123,20 +142,25 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   private var absences: [Finding] {
     // A region without a vote gives no answer about this namespace, although it runs.
     let silent: [Finding] = silentVoters.filter { !voteless.contains($0) }.map { name in
-      let askers: String = reports.filter { $0.silentVoters.contains(name) }.map(\.voter).joined(separator: " and ")
+      let askers: String = voters(missing: name).joined(separator: " and ")
       return finding(
         .warning, "the voter \(name) does not answer \(askers)",
-        remedy: "The loss of another voter would stop the namespace. Start \(name), or repair its links.")
+        remedy: "The loss of another voter would stop the namespace. Start \(name), or repair its links."
+      ).caused(by: .silence(name))
     }
-    let empty: [Finding] = withoutVote.map { finding(.warning, "\($0) has no vote", remedy: voteRemedy(for: $0)) }
+    let empty: [Finding] = withoutVote.map {
+      finding(.warning, "\($0) has no vote", remedy: voteRemedy(for: $0)).caused(by: .vote($0))
+    }
     let unknown: [Finding] = reports.filter { !$0.isLive }.map {
       finding(
-        .unknown, "the leader broker of \($0.voter) did not report its vote", remedy: "Run `meridian health` there.")
+        .unknown, "the leader broker of \($0.voter) did not report its vote",
+        remedy: "Check it: `meridian health --context \($0.voter)`.")
     }
     let lost: [Finding] = reports.filter { $0.isVoteLost == true }.map {
       finding(
         .critical, "\($0.voter) has lost its vote, so it can neither serve nor be elected",
-        remedy: voteRemedy(for: $0.voter))
+        remedy: voteRemedy(for: $0.voter)
+      ).caused(by: .vote($0.voter))
     }
     return lost + silent + empty + unknown
   }
@@ -156,7 +180,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
           .warning, "no standby is eligible, so the loss of \(activeRegion) would cause no failover",
           remedy:
             "A standby becomes eligible when it has caught up. Repair its link. If a topic has a gap, even an accepted one, "
-            + "run `meridian replication refill TOPIC --region STANDBY --replace`."))
+            + "run `meridian replication refill TOPIC --region STANDBY --replace`."
+        ).caused(by: .ineligible(latest.policy.regions.filter { $0 != activeRegion })))
     }
     if let held = latest.heldRegions?.joined(separator: " and ") {
       all.append(
@@ -227,5 +252,5 @@ extension MeshLag {
   }
 
   /// The winner has collected from the other survivor, so that one counts too.
-  private func mayLack(_ namespace: String) -> Bool { copies.contains { $0.namespace.description == namespace } }
+  func mayLack(_ namespace: String) -> Bool { copies.contains { $0.namespace.description == namespace } }
 }

@@ -124,6 +124,12 @@ package struct FailoverRisk: Encodable, Sendable {
     ]
   }
 
+  /// Whether the target is known to lack nothing.
+  var isNone: Bool { unreplicated?.messages == 0 && !hasGaps && !hasShortfalls }
+
+  /// Such as `at most 2 messages (0.01s, 80B)`; nil unless the target lacks a known backlog and nothing else.
+  var plainBacklog: String? { unreplicated?.messages ?? 0 > 0 && !hasGaps && !hasShortfalls ? amount : nil }
+
   private var amount: String {
     guard let unreplicated else { return "an unknown number of messages" }
     let known: [String] = (hasGaps ? ["its gaps"] : []) + (hasShortfalls ? ["what the audit reports"] : [])

@@ -11,7 +11,8 @@ package struct VoterChecks {
   package var findings: [Finding] {
     guard let latest = reports.max(by: { ($0.term, $0.revision) < ($1.term, $1.revision) }) else { return [] }
     let all: [Finding] =
-      storage(latest) + reports.flatMap(address) + standbys(latest) + reports.compactMap(overlap) + policies(latest)
+      storage(latest) + reports.flatMap { address($0, isActive: $0.voter == latest.activeRegion) } + standbys(latest)
+      + reports.compactMap(overlap) + policies(latest)
     // Both standbys can have the same finding.
     var texts: Set<String> = []
     return all.filter { texts.insert($0.text).inserted }.worstFirst
@@ -28,16 +29,20 @@ package struct VoterChecks {
         case latest.activeRegion: "the active region \(name) cannot store messages, or is closed to clients"
         default: "\(name) cannot take over: it cannot store messages, or is closed to clients"
         }
-      return Finding(.autoFailover, .warning, text, remedy: "Check its disks: meridian health --context \(name)")
+      return Finding(
+        .autoFailover, name == latest.activeRegion ? .critical : .warning, text,
+        remedy: "Check its disks: meridian health --context \(name)"
+      ).caused(by: .storage(name))
     }
   }
 
-  private func address(_ report: VoterReport) -> [Finding] {
+  private func address(_ report: VoterReport, isActive: Bool) -> [Finding] {
     guard let status = report.publicAddress else { return [] }
     let failing: Finding = Finding(
-      .autoFailover, .warning,
+      .autoFailover, isActive && status.deadForMs != nil ? .critical : .warning,
       "the public address of \(report.voter) does not answer at \(status.failing.joined(separator: ", "))",
-      remedy: "Start its proxy or load balancer.")
+      remedy: "Start its proxy or load balancer."
+    ).caused(by: .address(report.voter))
     let unchecked: Finding = Finding(
       .autoFailover, .notice,
       "not checked: the public address \(status.unchecked.joined(separator: ", ")), which \(report.voter) has never reached itself"

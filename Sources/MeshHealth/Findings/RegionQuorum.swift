@@ -47,7 +47,7 @@ struct RegionQuorum: Encodable, Sendable, Equatable {
     return Finding(
       .quorumState, state.refusesProducers ? .critical : held, of: subject, text,
       remedy: state.isHoldingProducers
-        ? "To continue without this protection, run in \(from): meridian namespaces remove-replication-quorum \(quorum.namespace)"
+        ? "To continue without this protection: meridian namespaces remove-replication-quorum \(quorum.namespace) --context \(from)"
         : "It takes effect when the earlier backlog is replicated.", headline: headline)
   }
 }

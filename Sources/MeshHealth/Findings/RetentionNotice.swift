@@ -27,7 +27,7 @@ package struct RetentionNotice: Codable, Hashable, Sendable, CustomStringConvert
   }
 
   var remedy: String {
-    "To keep them, run in \(region): meridian namespaces set-retention \(namespace) --time 1d --size 10G"
+    "To keep them: meridian namespaces set-retention \(namespace) --time 1d --size 10G --context \(region)"
   }
 
   package var description: String {

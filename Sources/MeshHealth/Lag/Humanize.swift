@@ -26,6 +26,17 @@ public enum Humanize {
     "\(number) \(noun)\(number == 1 ? "" : "s")"
   }
 
+  /// `us`, `us and eu`, `us, eu and ap`.
+  static func list(_ names: [String]) -> String {
+    guard names.count > 1, let last = names.last else { return names.joined() }
+    return "\(names.dropLast().joined(separator: ", ")) and \(last)"
+  }
+
+  /// `a/b and a/c`, `a/b and 7 other namespaces`.
+  static func namespaces(_ names: [String]) -> String {
+    names.count > 2 ? "\(names[0]) and \(names.count - 1) other namespaces" : list(names)
+  }
+
   /// Events per second: `0`, `0.4`, `200`, `41.2K`.
   static func rate(_ perSecond: Double) -> String {
     perSecond >= 0.05 && perSecond < 10

@@ -69,10 +69,8 @@ public struct LagScreen: Sendable {
   /// The screen's lines.
   public var lines: [String] {
     let tables: LagTables = LagTables(lag, style)
-    let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
-    let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
     let news: [String] = [
-      lag.losslessTakeover, findings.copies.first?.headline,
+      findings.headline(of: .outage), lag.losslessTakeover, findings.copies.first?.headline,
       findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
       findings.stalledTopics.first?.headline, findings.canaryHeadline, findings.headline(of: .backup),
       findings.headline(of: .messageIDs), findings.headline(of: .sharedAddress), sentences.headline,
@@ -94,6 +92,37 @@ public struct LagScreen: Sendable {
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
 
+  /// For a terminal: the verdict, one finding for each cause, and the links.
+  package var briefLines: [String] {
+    let notices: [Finding] =
+      findings.with(.pause, .bottleneck, .withheld, .truncatedReport, .linkWarning, .closed, .troubledMembers)
+      .atLeast(.notice).map { $0.rated(.notice) }
+    let relayed: [String?] = lag.regions.filter { $0.isCurrent && $0.answered }.map(\.name)
+    let counted: [Finding] = findings.counted(onlyNamespaces: lag.namespace != nil).filter {
+      $0.code != .report || !relayed.contains($0.subject.region)
+    }
+    let screen: IncidentScreen = IncidentScreen(
+      lag: lag, incidents: IncidentFinder.incidents(of: counted + notices, among: findings, in: lag),
+      columns: style.columns
+    ) { $0.verdict.name }
+    var narrow: Style = style
+    if style.trend == nil { narrow.columns = style.columns.map { min($0, IncidentScreen.widest) } }
+    let tables: LagTables = LagTables(lag, narrow)
+    let isBehind: Bool = lag.links.allSatisfy(\.isCurrent) && !findings.with(.namespaceLag).isEmpty
+    let move: [String] = lag.autoFailover.compactMap(\.recentMove).prefix(1).flatMap { screen.wrapped($0) }
+    let sections: [[String]] = [
+      wrap("\(start)   (--all shows more)") + screen.lines, move, tables.links, style.history ? tables.history : [],
+      isBehind ? tables.namespaces : [], subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
+      escaped(subscriptions?.notices ?? []),
+    ]
+    return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
+  }
+
+  private var start: String {
+    let regions: String = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
+    return "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
+  }
+
   /// One line for a log: the verdict and every link.
   public var summary: String {
     var parts = lag.relevantLinks.map { link -> String in
@@ -105,6 +134,7 @@ public struct LagScreen: Sendable {
     }
     parts += lag.regions.filter { !$0.isCurrent && $0.ageSeconds == nil }.map { "\($0.name) unknown" }
     parts += sentences.lacking.map { "\($0) is missing messages" }
+    if let outage = findings.headline(of: .outage) { parts.append(outage) }
     if let copy = findings.copies.first?.headline { parts.append(copy) }
     if let election = findings.autoFailoverHeadline { parts.append(election) }
     if let clients = findings.headline(of: .missingClients) { parts.append(clients) }

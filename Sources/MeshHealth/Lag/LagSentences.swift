@@ -142,15 +142,20 @@ struct LagSentences {
 
   /// For each source region, what its destinations would lose if it failed.
   private var exposure: [String] {
-    lag.regions.flatMap { region -> [String] in
-      let risks: [FailoverRisk] = lag.relevantLinks.filter { $0.from == region.name }.map { FailoverRisk($0, in: lag) }
-      guard !risks.isEmpty else { return [] }
-      guard region.isCurrent else {
-        if lag.isReplaced(region.name) { return [] }
-        return ["What a failover from \(region.name) would lose is unknown."] + FailoverRisk.lastReports(risks)
+    let safety: [String] = [lag.safetySentence].compactMap { $0 }
+    guard !lag.isProtected else { return safety }
+    return safety
+      + lag.regions.flatMap { region -> [String] in
+        let risks: [FailoverRisk] = lag.relevantLinks.filter { $0.from == region.name }.map {
+          FailoverRisk($0, in: lag)
+        }
+        guard !risks.isEmpty else { return [] }
+        guard region.isCurrent else {
+          if lag.isReplaced(region.name) { return [] }
+          return ["What a failover from \(region.name) would lose is unknown."] + FailoverRisk.lastReports(risks)
+        }
+        return ["If \(FailoverRisk.outlook(risks))."]
       }
-      return ["If \(FailoverRisk.outlook(risks))."]
-    }
   }
 
   private func describe(_ backlog: Backlog) -> String {

@@ -125,6 +125,15 @@ public struct MeshLag: Sendable, Equatable {
   var abandonedTransactions: [AbandonedTransaction] = []
   var refusedReplicators: [ReplicatorRefusal] = []
   var backups: [BackupHealth] = []
+  /// By namespace, for those that have one.
+  var activeRegions: [String: String] = [:]
+  var closedRegions: [String] = []
+  /// See ``findProtected(complete:)``.
+  var protected: Set<String> = []
+  /// These two are by region or witness. A tenant's view has neither.
+  var troubledMembers: [String: [String]] = [:]
+  var deployments: [String: Deployment] = [:]
+  package var selectors: RegionSelectors = RegionSelectors()
   /// The last report that the mesh has of each silent region whose figures here come from this machine's memory.
   var meshReports: [String: RegionStatus] = [:]
   /// Nil unless they were asked for.

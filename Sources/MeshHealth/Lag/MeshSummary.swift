@@ -42,7 +42,8 @@ package struct MeshSummary {
     let sentences: LagSentences = LagSentences(lag: lag, findings: findings, thresholds: LagThresholds(), style: style)
     let kinds: [String?] = [
       findings.with(.linkLag, .canary).atLeast(.warning).isEmpty ? nil : sentences.headline, sentences.losses.first,
-      lag.losslessTakeover, findings.copies.first?.headline, findings.autoFailoverHeadline,
+      findings.headline(of: .outage), lag.losslessTakeover, findings.copies.first?.headline,
+      findings.autoFailoverHeadline,
       findings.headline(of: .missingClients),
       findings.headline(of: .quorumState), findings.stalledTopics.first?.headline,
       findings.headline(of: .backlogLimit), findings.headline(of: .lagTarget),

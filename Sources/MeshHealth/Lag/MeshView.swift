@@ -42,6 +42,14 @@ package struct MeshView: Sendable {
     }
   }
 
+  struct Witness: Sendable {
+    let name: String
+    /// The index of its answer; nil if it was not asked.
+    let answer: Int?
+    /// As the regions have recorded it.
+    let adminURL: String?
+  }
+
   private struct Relay {
     var report: RelayedStatus
     var answer: Answer
@@ -52,6 +60,7 @@ package struct MeshView: Sendable {
   /// Whether asking again in a moment can tell more, because a first or a newer report is due.
   package private(set) var isProvisional: Bool = false
   package private(set) var acceptedLosses: [AcceptedLoss] = []
+  private(set) var witnesses: [Witness] = []
 
   /// The view of one broker.
   package init(_ reports: MeshReports, at adminURL: String) {
@@ -84,6 +93,7 @@ package struct MeshView: Sendable {
       if let position { members[position] = member } else { members.append(member) }
     }
     addUnasked(relays, answers)
+    witnesses = Self.findWitnesses(given)
     let statuses: [RegionStatus] = members.compactMap(\.status)
     for index in members.indices {
       members[index].status?.removeInboundGaps(reportedBy: statuses)
@@ -179,7 +189,29 @@ package struct MeshView: Sendable {
     lag.quorums = RegionQuorum.all(in: members)
     if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }
     (lag.losses, lag.notices, lag.silentSources) = (losses, retentionNotices, silentSources)
+    addOperations(to: &lag)
     return lag
+  }
+
+  /// Where applications are served, and how the regions are run.
+  private func addOperations(to lag: inout MeshLag) {
+    let statuses: [RegionStatus] = members.compactMap(\.status)
+    lag.activeRegions = Dictionary(grouping: statuses.flatMap(\.namespaces), by: \.namespace).compactMapValues {
+      NamespaceState.Activation.latest(in: $0)?.region
+    }
+    lag.closedRegions = currentStatuses.filter { $0.isClosed == true }.map(\.region)
+    lag.protected = lag.findProtected(complete: Set(currentStatuses.filter(\.isComplete).map(\.region)))
+    for status in currentStatuses { lag.troubledMembers[status.region] = status.troubledMembers }
+    for member in members {
+      // This machine remembers only the lag of a silent region.
+      lag.deployments[member.region.name] = Deployment(member.status?.deployment ?? member.relayed?.deployment)
+    }
+    // A silent witness cannot say how it is run. Beside sites, it is started with the same script.
+    guard lag.deployments.values.allSatisfy({ if case .site = $0 { true } else { false } }) else { return }
+    for witness in witnesses {
+      let host: String? = witness.adminURL.flatMap { PortProbe.endpoints(of: $0).first?.host }
+      lag.deployments[witness.name] = Deployment(host.map { "site:\($0)" })
+    }
   }
 
   // MARK: Members
@@ -200,6 +232,17 @@ package struct MeshView: Sendable {
       var refused: Answer = Answer(name: answer.reports?.local.region ?? answer.name, adminURL: answer.adminURL)
       refused.problem = "it is a witness, which has no lag; ask a region, or check the witness with `meridian health`"
       return (offset, refused)
+    }
+  }
+
+  private static func findWitnesses(_ answers: [Answer]) -> [Witness] {
+    let all: [MeshReports] = answers.compactMap(\.reports)
+    let names: Set<String> = Set(all.flatMap { $0.witnesses ?? [] })
+    return names.sorted().map { witness in
+      Witness(
+        name: witness,
+        answer: answers.firstIndex { ($0.reports?.local.region ?? name(of: $0, known: names, all)) == witness },
+        adminURL: all.compactMap { $0.adminUrls[witness]?.first }.first)
     }
   }
 

@@ -10,7 +10,7 @@ struct MeshProblem: Encodable {
     var all: [(verdict: MeshLag.Verdict, text: String)] = findings.atLeast(.notice).compactMap { finding in
       text(of: finding).map { (finding.severity.verdict, $0) }
     }
-    all += findings.notices.map { (.ok, $0.text) }
+    all += findings.filter { $0.code != .closed && $0.code != .troubledMembers }.notices.map { (.ok, $0.text) }
     all.sort { $0.verdict > $1.verdict }
     if all.count > maximumCount {
       let rest: String = "\(Humanize.counted(all.count - maximumCount, "more finding")) omitted."
@@ -31,8 +31,8 @@ struct MeshProblem: Encodable {
     case .messageIDs: "MESSAGE IDS: \(finding.sentences)"
     case .sharedAddress: "ADDRESS: \(finding.sentences)"
     case .backlogLimit: "BACKLOG LIMIT: \(finding.text)."
-    case .bottleneck, .diskSpace: "In \(finding.subject.link), \(finding.sentences)"
-    case .epochs, .autoFailover, .lagTarget: finding.sentences
+    case .bottleneck, .diskSpace, .closed, .troubledMembers: "In \(finding.subject.link), \(finding.sentences)"
+    case .epochs, .autoFailover, .lagTarget, .outage: finding.sentences
     case .silentSource: finding.text
     case .pause: "In \(finding.subject.link), \(finding.text)."
     default: nil

@@ -12,6 +12,7 @@ struct OverviewRegion: Encodable {
   var problem: String?
   var adminUrl: String?
   var certificates: [CertificateEnd]?
+  var troubledMembers: [String]?
 
   /// Whether a report is expected and missing.
   var isSilent: Bool { !isCurrent && isPulsar != true }
@@ -23,6 +24,7 @@ struct OverviewRegion: Encodable {
       if let known = lag.regions.first(where: { $0.name == name }) {
         (region.isCurrent, region.ageSeconds) = (known.isCurrent, known.ageSeconds)
         (region.problem, region.certificates) = (known.problem, known.certificates)
+        region.troubledMembers = lag.troubledMembers[name]
         region.via = reports.others.first { $0.status.region == name && $0.via != name }?.via
       } else if lag.links.contains(where: { $0.lag.to == name && $0.lag.isPulsar == true }) {
         (region.isPulsar, region.problem) = (true, "Apache Pulsar does not report its replication lag")

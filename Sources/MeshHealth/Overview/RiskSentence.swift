@@ -11,6 +11,7 @@ struct RiskSentence {
 
   private var risk: String {
     let caveats: [String] = [missing, audited, unretained, pulsar].compactMap { $0 }
+    if lag.isProtected, caveats.isEmpty, silence == nil, let safety = lag.safetySentence { return safety }
     var clauses: [String] = [silence, unknownBacklog, largestBacklog].compactMap { $0 }
     if clauses.isEmpty {
       guard !lag.links.isEmpty else { return "No namespace is replicated, so there is no region to fail over to." }

@@ -48,6 +48,11 @@ struct TenantView {
     lag.abandonedTransactions = all.abandonedTransactions.filter { shows($0.namespace) }
     lag.refusedReplicators = all.refusedReplicators.filter { shows($0.namespace) }
     lag.quorums = all.quorums.filter { shows($0.quorum.namespace) }
+    lag.closedRegions = all.closedRegions
+    if all.protected.isSuperset(of: all.replicatedNamespaces.filter(shows)) {
+      lag.protected = all.protected.filter(shows)
+    }
+    lag.activeRegions = all.activeRegions.filter { shows($0.key) }
     lag.backups = all.backups.filter(isVisible).map(\.withoutErrors)
     return lag
   }

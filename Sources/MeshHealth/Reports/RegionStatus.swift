@@ -48,6 +48,10 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var backups: [BackupReport]?
   /// Nil unless the region has a public address, or a namespace has a shared one.
   package var publicHosts: [PublicHost]?
+  /// As ``Deployment/text``.
+  package var deployment: String?
+  /// Some of the members that have not been up for a while. Nil if there are none.
+  package var troubledMembers: [String]?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.

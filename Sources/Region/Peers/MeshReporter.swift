@@ -3,7 +3,9 @@ import Catalog
 import EventLoops
 import Failover
 import FailoverService
+import FoundationEssentials
 import GeoReplication
+import Members
 import MeshHealth
 import Statistics
 import Telemetry
@@ -22,6 +24,7 @@ package final class MeshReporter: MeshReporting {
   private static let reloadInterval: TimeAmount = .seconds(10)
   private static let manyNamespaces: Int = 50
   private static let manyTopics: Int = 1000
+  private static let deployment: Deployment = Deployment(ProcessInfo.processInfo.environment[Deployment.variable])
 
   let arrivals: ArrivalWatch
   let load: LoadWatch
@@ -37,6 +40,7 @@ package final class MeshReporter: MeshReporting {
   private let exchange: ReportExchange
   private let book: NIOLockedValueBox<ReportBook>
   private let unreachable: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
+  private let troubledMembers: NIOLockedValueBox<[String]> = NIOLockedValueBox([])
   private let latest: NIOLockedValueBox<(reports: MeshReports, at: NIODeadline)?> = NIOLockedValueBox(nil)
   private let history: NIOLockedValueBox<HistoryRecorder> = NIOLockedValueBox(HistoryRecorder())
 
@@ -65,7 +69,11 @@ package final class MeshReporter: MeshReporting {
       repeating(every: LoadWatch.interval, on: group) { self.load.sample() },
       repeating(every: CertificateNameWatch.interval, on: group) { await self.certificates.refresh(on: group.any()) },
       repeating(every: .milliseconds(500), on: group) { await self.survey.catchUp() },
-      repeating(every: Self.reloadInterval, on: group) { if self.broker.ownership != nil { await self.reload() } },
+      repeating(every: Self.reloadInterval, on: group) {
+        guard self.broker.ownership != nil else { return }
+        await self.reload()
+        await self.loadTroubles()
+      },
     ]
     parts.add("the lag reports") {
       for task in tasks { task.cancel() }
@@ -205,6 +213,8 @@ package final class MeshReporter: MeshReporting {
     status.report.links.removeAll { !$0.connected && $0.topics == 0 && !destinations.contains($0.to) }
     status.sampledAtMs = sampledAtMs
     if broker.clientGate.isClosed { status.isClosed = true }
+    status.deployment = Self.deployment.text
+    status.troubledMembers = troubledMembers.withLockedValue { $0.isEmpty ? nil : $0 }
     status.isComplete = isComplete && parts.count == others.count
     (status.contacts, status.acceptedLosses) = (own.book.contacts, own.book.acceptedLosses)
     status.acceptedGaps = own.book.acceptedGaps
@@ -305,6 +315,13 @@ package final class MeshReporter: MeshReporting {
         for loss in losses { book.accept(loss) }
       }
       try await loadAcceptedGaps()
+    }
+  }
+
+  private func loadTroubles() async {
+    await logger.attempt("load the state of the members", level: .debug) {
+      let sinceMs: [String: Int64] = try await RosterStore(broker.policies.metadata).readTroubles()
+      troubledMembers.withLockedValue { $0 = MemberChecks.troubled(sinceMs, nowMs: WallClock.nowMs()) }
     }
   }
 

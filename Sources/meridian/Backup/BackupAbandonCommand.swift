@@ -1,3 +1,4 @@
+import AdminAPI
 import AdminClient
 import Backup
 import Catalog
@@ -27,7 +28,9 @@ struct BackupAbandonCommand: AsyncParsableCommand {
     var order: RestoreOrder? = try await target.unfinished()
     if order != nil {
       if !yes {
-        try Confirmation.ask(for: "\(name)", "The unfinished restore into \(name) will be deleted", or: "--yes")
+        let region: RegionReport = try await client.get("/meridian/v1/region")
+        try Confirmation.ask(
+          for: "\(name)", "The unfinished restore into \(name) in \(region.name) will be deleted", or: "--yes")
       }
       order = try await target.abandon()
     }

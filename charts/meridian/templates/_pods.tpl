@@ -109,6 +109,9 @@ env:
   {{- if has (last .) (list "bookie" "broker" "proxy") }}
   - { name: MERIDIAN_WAIT_FOR_ETCD, value: "true" }
   {{- end }}
+  {{- if not (has (last .) (list "etcd" "bookie" "proxy")) }}
+  - { name: MERIDIAN_DEPLOYMENT, value: "helm:{{ $.Release.Namespace }}/{{ include "meridian.name" $ }}" }
+  {{- end }}
   {{- with $values.env }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
