@@ -337,7 +337,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       if answer.reads != before || answer.isUnread { return true }
     }
     eventLoop.execute {
-      self.abort("client did not answer a ping while another client was waiting for exclusive access")
+      self.abort("client did not answer a ping while another client was waiting for its place")
     }
     return false
   }

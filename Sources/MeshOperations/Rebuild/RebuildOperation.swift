@@ -93,7 +93,7 @@ package struct RebuildOperation: MeshOperation {
       throw MeshError(lines: errors + ["\(state)Repeat the command to finish the rebuild."])
     }
     try await opening.run(closure) { _ in }
-    for step in closure.steps { progress(.setup(.applied(step))) }
+    if closure.isClosed { progress(.setup(.applied("\(target): opened to clients"))) }
     // A closed region is never eligible.
     for namespace in plan.namespaces where namespace.hasElections {
       try await voting(on: namespace.name, regions).run.awaitEligibility(of: target)

@@ -133,8 +133,8 @@ extension StandaloneConfiguration {
       "Interval, in seconds, between checks of time-based backlog quotas."),
     .duration(
       "connectionLivenessCheckTimeoutMillis", \.broker.connectionLivenessCheckTimeout, .milliseconds(1), 1,
-      "Timeout, in milliseconds, for the ping that checks whether an exclusive producer or consumer is still "
-        + "alive. The ping is sent when another client requests the same exclusive access."
+      "Timeout, in milliseconds, for the ping that checks whether a producer or consumer is still "
+        + "alive. The ping is sent when another client requests the same exclusive access, or subscribes under its name."
     ),
     .duration(
       "keepAliveIntervalSeconds", \.broker.keepAliveInterval, .seconds(1), 1,

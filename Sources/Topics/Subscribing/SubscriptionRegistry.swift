@@ -93,6 +93,9 @@ package struct SubscriptionRegistry: Sendable {
         // Its client would discard the shared IDs once the namespace has caught up with its epoch.
         if options.isInSeries, options.idEpoch != spec.options.idEpoch { topic.marks.note(.rivalActivation) }
         subscription.noteUse()
+        if spec.type == .shared || spec.type == .keyShared {
+          RoleHolders.probePredecessor(of: consumer, among: subscription.consumers)
+        }
         if spec.isReplicated, subscription.isDurable, !subscription.isFlaggedReplicated {
           subscription.setReplicationFlag(true)
           topic.subscriptionSync.apply(to: subscription)

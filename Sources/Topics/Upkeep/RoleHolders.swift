@@ -20,6 +20,15 @@ enum RoleHolders {
     }
   }
 
+  /// A client keeps its consumer's name when it reconnects. If it has left a silent proxy, the old consumer would take its
+  /// share of the messages until the keep-alive ends. Several namesakes are instances of an application. On the topic's loop.
+  static func probePredecessor(of new: SubscriptionConsumer, among consumers: [SubscriptionConsumer]) {
+    let namesakes: [SubscriptionConsumer] = consumers.filter { $0 !== new && $0.name.utf8.elementsEqual(new.name.utf8) }
+    guard namesakes.count == 1, !new.name.isEmpty, !namesakes[0].sink.sharesConnection(with: new.sink) else { return }
+    let probe: @Sendable () async -> Bool = namesakes[0].sink.probe
+    Task(on: new.eventLoop) { _ = await probe() }
+  }
+
   /// The only consumer of an exclusive subscription, which keeps another client's out.
   struct Consumer: Sendable {
     private let consumer: SubscriptionConsumer

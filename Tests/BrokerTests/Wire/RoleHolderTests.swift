@@ -72,6 +72,21 @@ import Testing
     }
   }
 
+  @Test func aSharedConsumerThatReconnectsEndsItsSilentPredecessor() async throws {
+    try await withRegion { region in
+      var clients = [try await region.connect()]
+      clients += [try await region.connect(), try await region.connect()]
+      for (client, name) in zip(clients, ["a", "b", "a"]) {
+        try await client.sendSubscribe("t", "s") { ($0.subType, $0.consumerName) = (.shared, name) }
+        _ = try await client.receive(.success)
+      }
+      try await clients[0].closed()
+      // The other consumer is as silent, but nobody has asked for its place.
+      try await clients[1].producer("t", name: "p")
+      for client in clients.dropFirst() { try await client.close() }
+    }
+  }
+
   @Test func whoAnswersStays() async throws {
     try await withRegion(.seconds(30)) { region in
       let (holder, other) = (try await region.connect(), try await region.connect())
