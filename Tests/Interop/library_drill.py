@@ -52,7 +52,7 @@ def advertised_listeners(network, name, voters, port):
 
 def forward(network, source, destination, target):
     (port,) = free_ports(1)
-    network.forward(source, destination, port, target, 0 if source == CLIENTS else ROUND_TRIP)
+    network.forward(source, destination, port, target, ROUND_TRIP)
     return f"127.0.0.1:{port}"
 
 
@@ -64,11 +64,18 @@ class PublicSite(MonitoredSite):
         super().__init__(directory / name, name, settings, proxies=PROXIES if has_proxies else PROXIES[:1])
         self.commands["etcd"].remove("--unsafe-no-fsync")
 
-        def public(port):
-            return forward(network, CLIENTS, name, port) if has_proxies else f"127.0.0.1:{port}"
+        # For each proxy, its public ports and their targets.
+        self._network, self._forwarded = network, {}
 
-        self.hosts = {service: public(self.ports[service][1]) for service in (PROXIES if has_proxies else BROKERS)}
-        self.admin_hosts = [public(self.ports[service][3]) for service in self.hosts]
+        def public(service, kind):
+            target = self.ports[service][kind]
+            port = free_ports(1)[0] if has_proxies else target
+            if has_proxies:
+                self._forwarded.setdefault(service, {})[port] = target
+            return f"127.0.0.1:{port}"
+
+        self.hosts = {service: public(service, 1) for service in (PROXIES if has_proxies else BROKERS)}
+        self.admin_hosts = [public(service, 3) for service in self.hosts]
         self.public_url = "pulsar+ssl://" + ",".join(self.hosts.values())
         for broker in BROKERS:
             self.commands[broker].append(f"--public-urls={self.public_url},https://{','.join(self.admin_hosts)}")
@@ -80,6 +87,22 @@ class PublicSite(MonitoredSite):
             # As in the soak test: Linux shares CPU time by session, and so many servers in one starve on a busy machine.
             for command in self.commands.values():
                 command[:0] = ["setsid", "setpriv", "--pdeathsig=KILL"]
+
+    def start(self, name):
+        super().start(name)
+        for port, target in self._forwarded.get(name, {}).items():
+            self._network.forward(CLIENTS, self.name, port, target, 0)
+
+    def end(self, name, with_signal, within=30):
+        for port in self._forwarded.get(name, {}):
+            self._network.remove(port)
+        return super().end(name, with_signal, within)
+
+    def down(self):
+        for name in self._forwarded.keys() & self.running.keys():
+            for port in self._forwarded[name]:
+                self._network.remove(port)
+        super().down()
 
     def call(self, method, path, body=None):
         """As superuser, at a broker. A path without a leading slash is below /admin/v2."""

@@ -28,6 +28,16 @@ class Network:
         start = asyncio.start_server(functools.partial(self._serve, a, b, target, round_trip / 2), "127.0.0.1", port)
         self._servers.append((a, b, asyncio.run_coroutine_threadsafe(start, self._loop).result()))
 
+    def remove(self, port):
+        """Refuses new connections, as the port of a dead process does. A forwarder would accept them, and then reset them."""
+        (entry,) = (one for one in self._servers if one[2].sockets[0].getsockname()[1] == port)
+        self._servers.remove(entry)
+
+        async def close():
+            entry[2].close()
+
+        asyncio.run_coroutine_threadsafe(close(), self._loop).result()
+
     @contextlib.contextmanager
     def cut(self, a, b, one_way=False):
         """With `one_way`, what `b` sends still reaches `a`, on the connections that are open."""
