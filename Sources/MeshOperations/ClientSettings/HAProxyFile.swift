@@ -121,9 +121,10 @@ struct HAProxyFile {
   private func serviceBackend(_ name: String, _ servers: [Server]) -> [String] {
     let start: [String] = [
       "backend \(name)",
-      "    # Without a region, the closed port makes HAProxy try again each second, for longer than a client waits.",
+      "    # Without a region, the closed port makes HAProxy keep trying, for longer than a client waits.",
       "    retries 15",
-      "    option redispatch 1",
+      // With 1, HAProxy would not pause between two attempts at a host that refuses them.
+      "    option redispatch 2",
       "    option abortonclose",
     ]
     let rows: [String] = servers.map {
