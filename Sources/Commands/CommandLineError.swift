@@ -35,12 +35,13 @@ struct CommandLineError: Error {
 
   private func message(_ error: ParsingError, _ arguments: [ArgumentDefinition]) -> String {
     let subcommands = path[path.count - 1].configuration.subcommands.filter { $0.configuration.shouldDisplay }
-    if case .unexpected(let words) = error, let word = words.first, !subcommands.isEmpty {
+    if case .unexpected(let words) = error, let word = words.first, !subcommands.isEmpty,
+      Spelling.word(like: word, in: subcommands.map({ $0.name })) == nil
+    {
       let isTypo: Bool = Spelling.command(like: word, in: subcommands.map { $0.name }) != nil
       let found: [String] = CommandSearch(path: path).suggestions(for: word, allowsTypos: !isTypo)
-      let similar: [String] = [Spelling.word(like: word, in: subcommands.map { $0.name })].compactMap { $0 }
       if !found.isEmpty {
-        return (["Error: " + error.message(arguments, subcommands: similar)] + found).joined(separator: "\n")
+        return (["Error: " + error.message(arguments, subcommands: [])] + found).joined(separator: "\n")
       }
     }
     let text = "Error: " + error.message(arguments, subcommands: subcommands.map { $0.name })

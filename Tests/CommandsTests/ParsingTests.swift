@@ -16,6 +16,16 @@ import Testing
     }
   }
 
+  @Test func anUnknownCommandIsLookedUpInTheWholeTree() {
+    do {
+      _ = try Tool.parseAsRoot(["add"])
+      Issue.record("add is no command of the root")
+    } catch {
+      let lines = Tool.fullMessage(for: error).split(separator: "\n")
+      #expect(lines[1] == "Related commands:" && lines[2].contains(" remotes add "), "\(lines)")
+    }
+  }
+
   @Test func onlyAnOptionThatLosesValuesGetsAWarning() throws {
     var warnings: [String] = []
     _ = try Tool.parseAsRoot(["copy", "a", "--count=1", "-c", "2", "-p", "x", "-p", "y", "-ff"]) { warnings.append($0) }

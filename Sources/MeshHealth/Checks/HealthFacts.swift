@@ -33,12 +33,13 @@ extension Finding {
     return all
   }
 
-  /// Adds the command that starts a voter or its proxies.
+  /// With the command that starts a voter or its proxies.
   private func withStart(in lag: MeshLag) -> Finding {
     var finding: Finding = self
     switch cause {
     case .silence(let name)?, .address(let name)?:
-      finding.remedy += lag.deployment(of: name).start(name).map { " \($0)" } ?? ""
+      finding.remedy =
+        lag.deployment(of: name).start(name).map { "\($0) If everything runs, check its network." } ?? remedy
     default: break
     }
     return finding

@@ -59,15 +59,16 @@ struct IncidentFinder {
   private mutating func silence(of region: MeshLag.Region) -> Incident? {
     let name: String = region.name
     let own: [Finding] = take {
-      [.report, .region, .silentSource, .unchecked].contains($0.code) && $0.subject.region == name
+      [.report, .region, .silentSource, .unchecked, .outage].contains($0.code) && $0.subject.region == name
     }
     let all: [Finding] = own + takeEffects(of: name)
     let start: String? = lag.deployment(of: name).start(name)
-    let isCutOff: Bool = lag.links.contains { $0.isCurrent && $0.lag.to == name && $0.lag.state == .down }
-    guard isCutOff else {
+    guard lag.isCutOff(name) else {
       let access: String = InspectionChecks.remedy(region.httpStatus)
       let remedy: String = region.wasAsked ? access : "Check that \(name) is running, and that its links are up."
-      return Incident(all, report(of: region), remedies: [region.httpStatus == nil ? start ?? remedy : remedy])
+      let others: String =
+        lag.regions.count == 1 ? "Without --context and --admin-url, all stored contexts are asked." : ""
+      return Incident(all, report(of: region), remedies: [region.httpStatus == nil ? start ?? remedy : remedy, others])
     }
     let age: String = region.ageSeconds.map { " Its last report is \(Humanize.seconds($0)) old." } ?? ""
     let moves: [String] = Situation(lag: lag).stranded(in: name).prefix(3).map {

@@ -25,9 +25,8 @@ struct IncidentScreen {
     for (index, incident) in shown.enumerated() {
       all += [""] + block(of: incident, meaning: index == major ? situation : [])
     }
-    let rest: Int = incidents.count - shown.count
-    let noun: String = problems.count > shown.count ? "more finding" : "notice"
-    return all + (rest > 0 ? ["", "--all also shows \(Humanize.counted(rest, noun))."] : [])
+    let rest: Int = (problems.isEmpty ? incidents : problems).count - shown.count
+    return all + (rest > 0 ? ["", "--all shows \(Humanize.counted(rest, "more finding"))."] : [])
   }
 
   func wrapped(_ text: String, margin: Int = 0) -> [String] {

@@ -8,6 +8,11 @@ extension MeshLag {
     return Set(routed + namespaces.filter { $0.lag.namespace == namespace }.flatMap { [$0.from, $0.lag.to] }).sorted()
   }
 
+  /// Whether the link from a running region to this one is down.
+  func isCutOff(_ region: String) -> Bool {
+    links.contains { $0.isCurrent && $0.lag.to == region && $0.lag.state == .down }
+  }
+
   /// The namespaces of which no region's loss would lose an acknowledged message: a synchronous quorum is in force, loss is not
   /// allowed, and a standby is eligible.
   /// - Parameter complete: the regions whose current reports cover all their topics.

@@ -7,7 +7,8 @@ struct Situation {
     case tookOver(by: String, from: [String])
     case held(by: String)
     case stopped(at: String)
-    case silent(String)
+    /// With the standbys that can be elected.
+    case silent(String, heirs: [String])
     case everywhere(without: [String])
   }
 
@@ -50,7 +51,7 @@ struct Situation {
   private func service(of namespace: String) -> Service? {
     let election: AutoFailoverHealth? = lag.autoFailover.first { $0.namespace == namespace && $0.mode == .enforcing }
     let active: String? = election?.activeRegion ?? lag.activeRegions[namespace]
-    if let active, isSilent(active) { return .silent(active) }
+    if let active, isSilent(active) { return .silent(active, heirs: election?.eligibleStandbys ?? []) }
     if let active, election?.isServed == false || lag.closedRegions.contains(active) { return .stopped(at: active) }
     let held: RegionQuorum? = lag.quorums.first {
       $0.isCurrent && $0.quorum.namespace == namespace && $0.quorum.state.isHoldingProducers
@@ -70,8 +71,12 @@ struct Situation {
     switch service {
     case .stopped(let region):
       (0, "Applications of \(names) are stopped: the active region \(region) does not serve them.")
-    case .silent(let region):
-      (1, "\(region) is the active region of \(names). If it is down, their applications are stopped.")
+    case .silent(let region, let heirs):
+      (
+        1,
+        "\(region) is the active region of \(names). If it is down, the applications "
+          + (heirs.isEmpty ? "are stopped." : "wait until \(heirs.joined(separator: " or ")) is elected.")
+      )
     case .held(let region):
       (2, "Producers of \(names) get no receipts in \(region): the replication quorum is not reached.")
     case .everywhere(let silent):
@@ -103,7 +108,9 @@ struct Situation {
 
   private func exposure(of region: String, _ risks: [FailoverRisk]) -> [String] {
     let links: [MeshLag.Link] = lag.relevantLinks.filter { $0.from == region }
-    let isAlone: Bool = links.allSatisfy { $0.lag.state == .down && $0.lag.isIndirect != true && $0.lag.via == nil }
+    let serves: Bool = lag.replicatedNamespaces.contains { (lag.activeRegions[$0] ?? region) == region }
+    let isAlone: Bool =
+      serves && links.allSatisfy { $0.lag.state == .down && $0.lag.isIndirect != true && $0.lag.via == nil }
     if risks.count == 1, let amount = risks[0].plainBacklog {
       return ["Only \(region) has a copy of \(amount)\(isAlone ? ", and of all new ones" : "")."]
     }
@@ -112,7 +119,15 @@ struct Situation {
   }
 
   private func loss(of region: String) -> [String] {
-    guard !lag.isReplaced(region) else { return [] }
+    guard !lag.isReplaced(region), !lag.idleStandbys.contains(region) else { return [] }
+    let electable: [String] = lag.autoFailover.filter {
+      $0.activeRegion == region && $0.promisesEveryMessage && !$0.eligibleStandbys.isEmpty
+    }.map(\.namespace)
+    if Set(electable).isSuperset(of: lag.replicatedNamespaces), !electable.isEmpty,
+      !electable.contains(where: lag.mayLack)
+    {
+      return ["An election would keep every message that \(region) has acknowledged."]
+    }
     let throughMs: Int64? = lag.silentSources.filter { $0.from == region }.compactMap(\.completeThroughMs).max()
     let since: String = throughMs.flatMap { ISO8601.string(ms: $0) }.map { " after \($0)" } ?? ""
     return ["Messages that \(region) acknowledged\(since) may have no other copy. Their number is unknown."]

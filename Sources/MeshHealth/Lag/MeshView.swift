@@ -199,6 +199,13 @@ package struct MeshView: Sendable {
     lag.activeRegions = Dictionary(grouping: statuses.flatMap(\.namespaces), by: \.namespace).compactMapValues {
       NamespaceState.Activation.latest(in: $0)?.region
     }
+    let active: [String: String] = lag.activeRegions
+    lag.idleStandbys = statuses.filter { status in
+      status.isComplete && !status.isTruncated && status.report.links.allSatisfy { $0.behindMessages == 0 }
+        && status.namespaces.allSatisfy { state in
+          state.active?.region.map { $0 != status.region && $0 == active[state.namespace] } == true
+        }
+    }.map(\.region)
     lag.closedRegions = currentStatuses.filter { $0.isClosed == true }.map(\.region)
     lag.protected = lag.findProtected(complete: Set(currentStatuses.filter(\.isComplete).map(\.region)))
     for status in currentStatuses { lag.troubledMembers[status.region] = status.troubledMembers }
