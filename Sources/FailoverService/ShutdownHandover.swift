@@ -28,12 +28,7 @@ struct ShutdownHandover: Sendable {
     let known: [NamespaceName: Departure.Outcome] = outcomes.withLockedValue { $0 }
     for namespace in served.keys.sorted() {
       let reason: String = served[namespace]?.policy.mode == .observing ? "the voters only observe" : fallback
-      // Another broker of this region can have moved it.
-      if let active = broker.resolver.home(of: namespace).region, active != local {
-        log(.moved(to: active), namespace)
-      } else {
-        log(known[namespace] ?? .stayed(reason: reason), namespace)
-      }
+      log(known[namespace] ?? .stayed(reason: reason), namespace)
     }
   }
 
@@ -56,7 +51,17 @@ struct ShutdownHandover: Sendable {
     var (level, text): (Logger.Level, String) = (.info, "")
     switch outcome {
     case .moved(let region): text = "handed over to \(region)"
-    case .stayed(let reason): (level, text) = (.warning, "not handed over: \(reason)")
+    case .stayed(let reason):
+      // Another broker of this region can have moved it, and the voters finish a handover that has been decided.
+      let mandate: NamespaceMandate? = broker.votes.vote(of: namespace)?.mandate
+      let next: String = mandate?.successor?.region ?? mandate?.holder ?? local
+      if let active = broker.resolver.home(of: namespace).region, active != local {
+        text = "handed over to \(active)"
+      } else if next != local {
+        (level, text) = (.warning, "handed over to \(next), which has not confirmed it yet")
+      } else {
+        (level, text) = (.warning, "not handed over: \(reason)")
+      }
     }
     broker.logger.log(
       level: level, "handover before stopping", metadata: ["namespace": "\(namespace)", "outcome": text])
