@@ -116,6 +116,7 @@ def test_a_dead_public_address_moves_the_namespace(voters):
             drill.await_problem("the public address of us does not answer")
             winner = drill.await_failover()
             drill.finish("public address dead", winner)
+            assert "us moved the clients, because its public address" in str(drill.state(winner)["decisions"])
             assert drill.state(winner)["dampedForMs"] > 0
         drill.check_recovery(winner)
         drill.await_ok()

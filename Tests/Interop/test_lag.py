@@ -188,7 +188,8 @@ def test_notices_change_no_exit_code_unless_strict(regions):
         document = until(lambda document: document["retentionNotices"], *at(us))
         assert document["retentionNotices"] == [{"namespace": "acme/orders", "region": "eu"}]
         ended = meridian("lag", *at(us), "--until-ok", "--max-wait=30s")
-        assert ended.returncode == 0 and "run in eu: meridian namespaces set-retention acme/orders" in ended.stdout
+        remedy = "meridian namespaces set-retention acme/orders --time 1d --size 10G --"
+        assert ended.returncode == 0 and remedy in ended.stdout
         assert meridian("lag", *at(us), "--strict", "--until-ok", "--max-wait=500ms").returncode == 1
         notices = {finding["check"]: finding for finding in doctor(*at(*regions))}
         assert {check: finding["status"] for check, finding in notices.items()} == {

@@ -134,6 +134,12 @@ def test_a_change_rolls_only_the_pods_that_it_concerns(mode, change, rolled):
     assert {component for component in before if before[component] != after[component]} == rolled
 
 
+def test_brokers_know_their_release():
+    env = servers(render({}))["broker"]["spec"]["containers"][0]["env"]
+    [value] = [each["value"] for each in env if each["name"] == "MERIDIAN_DEPLOYMENT"]
+    assert value.startswith("helm:") and value.endswith("/meridian")
+
+
 def test_servers_wait_for_etcd():
     wait = {"name": "MERIDIAN_WAIT_FOR_ETCD", "value": "true"}
     waiting = {name for name, pod in servers(render({})).items() if wait in pod["spec"]["containers"][0]["env"]}
