@@ -188,7 +188,7 @@ private struct Lane {
   }
 
   @Test func aLateMarkOfADeletedCopyTakesAnotherAnswer() {
-    var lane = Lane { ($0.orderID, $0.restores, $0.terms) = (9, true, nil) }
+    var lane = Lane(at: -1) { ($0.orderID, $0.restores, $0.terms) = (9, true, nil) }
     let expected = lane.state.place.delivered.position
     lane.state.observe(mark(1 << 40), of: 2)
     lane.state.confirm(Watermark(), of: 2, expected: expected)
