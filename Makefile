@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build quick-build demo test test-all test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-audit bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build quick-build demo test test-all test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills drill-procedures order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-audit bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -97,6 +97,9 @@ drills: build ## Run the drills of failover and backup; PULSAR_HOME adds the Jav
 	@MERIDIAN_TEST_ETCD=.build/etcd-3.5 $(MEASURE) -m pytest -q -rP Tests/Interop/test_members.py
 	@MERIDIAN_BIN=$(MERIDIAN) scripts/test-compose.sh -s Tests/Compose/drill_*.py
 	@scripts/test-kubernetes.sh drills
+
+drill-procedures: build ## Perform the manual's procedures in a random order on two Compose sites; part of drills
+	@MERIDIAN_BIN=$(MERIDIAN) scripts/test-compose.sh -s Tests/Compose/drill_procedures.py
 
 order: build ## Same as build; kept for scripts that call it
 

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from containers import IMAGE, call
-from drills import DrillSite
+from site_drills import DrillSite
 from site_hosts import UPGRADE, block_with, hosts
 from topology import ROOT
 
