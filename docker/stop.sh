@@ -50,8 +50,9 @@ stop_containers() {
 
 # `site.sh start`. It does not wait for health, because the site's other hosts may boot later.
 resume_containers() {
-  local ids
-  ids=$(containers_of . --all)
+  local layer ids
+  # Docker starts them in this order. A process that still misses etcd is restarted.
+  ids=$(for layer in ^etcd ^bookie ^broker .; do containers_of $layer --all; done | awk '!seen[$0]++')
   [ -n "$ids" ] || { echo "$region: no containers to start on $address; \`$0 up\` creates them" && return; }
   # shellcheck disable=SC2086
   quietly docker start $ids || fail "$region: failed to start the containers on $address"

@@ -29,7 +29,7 @@ esac
 """
 SSH = '#!/bin/sh\nwhile [ "$1" = -o ]; do shift 2; done\nexport HOST="$1"; shift; exec bash -c "$*"\n'
 ONE_HOST = {"a": "renewal etcd-1 bookie-1 broker-1 broker-2 proxy"}
-TWO_HOSTS = {"a": "etcd-1 bookie-1 broker-1 proxy", "b": "etcd-2 broker-2"}
+TWO_HOSTS = {"a": "proxy broker-1 bookie-1 etcd-1", "b": "etcd-2 broker-2"}
 UNIT = (ROOT / "docker/meridian-site@.service").read_text()
 
 
@@ -106,7 +106,12 @@ def test_the_unit_stops_and_starts_only_its_own_host(tmp_path):
     (tmp_path / "ssh").write_text('#!/bin/sh\necho ssh >>"$WORK/calls"\n')
     assert site.run_unit("ExecStop") == ["us: stopped on a"]
     site.run_unit("ExecStart")
-    assert site.calls == ["a stop broker-1", "a stop bookie-1 proxy", "a stop etcd-1", f"a start {TWO_HOSTS['a']}"]
+    assert site.calls == [
+        "a stop broker-1",
+        "a stop proxy bookie-1",
+        "a stop etcd-1",
+        "a start etcd-1 bookie-1 broker-1 proxy",
+    ]
 
 
 def test_a_site_that_is_down_stays_down_at_boot(tmp_path):
