@@ -1,1 +1,1 @@
-from drills import site  # noqa: F401
+from site_drills import site  # noqa: F401
