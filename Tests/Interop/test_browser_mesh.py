@@ -77,6 +77,21 @@ def test_a_healthy_mesh_and_a_cut_link(three, tab):
         expect(tab.title).to_have_text(HEALTHY)
 
 
+def test_lost_members_mark_the_overview(tab):
+    def answer(route):
+        overview = route.fetch().json()
+        for region in overview["regions"]:
+            if region["name"] == "eu":
+                region["troubledMembers"] = ["bookie-2", "etcd-2"]
+        route.fulfill(json=overview)
+
+    tab.page.route(re.compile(r"/v1/console/overview"), answer)
+    expect(tab.title).to_have_text("Members are down in eu")
+    expect(tab.page.get_by_role("img", name="Region eu: 2 members down")).to_be_visible()
+    tab.look("members")
+    tab.page.unroute_all(behavior="wait")
+
+
 def test_the_keyboard_and_the_themes(tab):
     expect(tab.title).to_have_text(HEALTHY)
     tab.page.get_by_label("Round trip chart").focus()

@@ -112,6 +112,12 @@ def test_doctor_fails_for_lost_members_and_the_remedies_repair_them(site, load):
         return all(remedy in advice for remedy in ["etcd run", "bookie replace bookie-3", f"members remove {proxy}"])
 
     eventually(fails, within=120, every=2)
+    eventually(
+        lambda: {"bookie-3", "etcd e2"}
+        <= set(site.admin("GET", "/meridian/v1/console/overview")["regions"][0].get("troubledMembers", [])),
+        within=120,
+        every=2,
+    )
     print(f"doctor failed after {time.monotonic() - lost:.0f} s", site.cli("doctor", code=1), sep="\n")
     site.cli("members", "remove", proxy)
     site.cli("bookie", "replace", "bookie-3", "--confirm=bookie-3")

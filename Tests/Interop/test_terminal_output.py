@@ -59,7 +59,8 @@ def test_a_healthy_mesh_is_brief_and_a_dead_region_is_one_finding(tmp_path, monk
 
         drill.cli("failover run", "--to=eu --yes")
         drill.await_settled("eu")
-        assert "eu: took over from us: an operator ordered a planned failover" in drill.cli("failover status")
+        history = "eu: took over from us: an operator ordered a planned failover"
+        eventually(lambda: history in drill.cli("failover status"), TIMEOUT, 1)
 
         def has_one_finding(command, code):
             lines = terminal(*command.split(), code=code)
@@ -68,6 +69,6 @@ def test_a_healthy_mesh_is_brief_and_a_dead_region_is_one_finding(tmp_path, monk
             assert "taken over from eu with every acknowledged message" in text and "Only us has a copy" in text, text
             return "at risk" not in text
 
-        with drill.killed("eu"):
-            eventually(lambda: has_one_finding("doctor", 1), TIMEOUT, 1)
-            eventually(lambda: has_one_finding("lag --down-crit 1s", 2), TIMEOUT, 1)
+        voters.eu.kill()
+        eventually(lambda: has_one_finding("doctor", 1), TIMEOUT, 1)
+        eventually(lambda: has_one_finding("lag --down-crit 1s", 2), TIMEOUT, 1)
