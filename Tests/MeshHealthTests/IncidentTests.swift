@@ -151,6 +151,15 @@ import Transport
       ])
   }
 
+  @Test func aRegionThatFailsItsTestWriteDoesNotServe() {
+    let lines = doctor(view(site("us"), site("eu"))) { facts in
+      guard case .success(var region)? = facts.regions["us"] else { return }
+      region.brokers[0].health = "Messages cannot be stored"
+      facts.regions["us"] = .success(region)
+    }
+    #expect(failures(lines).count == 1 && lines.joined().contains("Applications of a/b are stopped"), "\(lines)")
+  }
+
   @Test func doctorChecksTheCertificateOfTheWitness() {
     let end = CertificateEnd(file: "w.crt", expiresAtMs: 100_000 + 3 * 86_400_000)
     let lines = doctor(view(site("us"), site("eu"))) {

@@ -109,7 +109,7 @@ struct InspectionChecks {
       return Finding(
         .storage, text == "ok" ? .ok : .critical, of: subject, canWrite ? "writes succeed\(text.dropFirst(2))" : text,
         remedy: "Fix the storage error shown, and check the bookies: `meridian bookie list --context \(region)`."
-      ).caused(by: canWrite && text.contains(" down") ? .members : nil)
+      ).caused(by: text.hasPrefix("ok") ? (text.contains(" down") ? .members : nil) : .storage(region))
     }
     return [address, clock, health].compactMap { $0 }
   }

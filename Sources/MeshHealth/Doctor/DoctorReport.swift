@@ -18,8 +18,13 @@ package struct DoctorReport: Sendable {
     let shown: [Finding] = findings.compactMap { finding in
       DoctorRow(finding).map { $0.status == .notice ? finding.rated(.notice) : finding }
     }
+    var lag: MeshLag = facts.lag
+    for case (let region?, let writes) in Dictionary(grouping: findings.with(.storage), by: \.subject.region)
+    where writes.allSatisfy({ $0.cause == .storage(region) }) {
+      lag.unwritableRegions.append(region)
+    }
     let screen: IncidentScreen = IncidentScreen(
-      lag: facts.lag, incidents: IncidentFinder.incidents(of: shown, among: findings, in: facts.lag), columns: columns
+      lag: lag, incidents: IncidentFinder.incidents(of: shown, among: findings, in: facts.lag), columns: columns
     ) { _ in "FAIL" }
     let checked: [String] = findings.with(.region, .witness).filter { $0.severity == .ok }.compactMap { finding in
       finding.subject.region.map { finding.code == .witness ? "the witness \($0)" : $0 }

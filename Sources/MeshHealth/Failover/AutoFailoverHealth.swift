@@ -218,7 +218,10 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
         && (decision.cause != .sickness || hasEarlierRelease
           || reports.contains { $0.sickVoters?.contains(activeRegion) == true })
     }
-    return [observed, withheld].compactMap { $0 }.map { finding(.warning, $0.line, remedy: "See \(status).") }
+    return [observed, withheld].compactMap { $0 }.map { decision in
+      finding(.warning, decision.line, remedy: "See the decisions: \(status).")
+        .caused(by: decision.kind == "withheld" && decision.cause == .silence ? .ineligible([decision.voter]) : nil)
+    }
   }
 
   private func finding(_ severity: Finding.Severity, _ text: String, remedy: String) -> Finding {

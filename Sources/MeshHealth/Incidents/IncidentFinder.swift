@@ -38,7 +38,8 @@ struct IncidentFinder {
     }
     return take { finding in
       switch finding.cause {
-      case .silence(let name)?, .storage(let name)?, .address(let name)?: return name == region
+      case .silence(let name)?, .storage(let name)?, .address(let name)?:
+        return name == region && finding.code != .storage
       case .ineligible(let standbys)?: return standbys.contains(region)
       default: break
       }
@@ -123,7 +124,8 @@ struct IncidentFinder {
     let writes: [Finding] = context.with(.storage).filter { $0.subject.region == region }
     let canWrite: Bool = !writes.isEmpty && writes.allSatisfy { $0.severity == .ok || $0.cause == .members }
     let details: [String] =
-      lost.dropFirst().map(\.text) + effects.filter { $0.code != .storage && $0.code != .address }.map(\.text)
+      lost.dropFirst().map(\.text)
+      + effects.filter { $0.cause != .members || $0.code == .copies || $0.code == .owners }.map(\.text)
       + (canWrite ? ["\(region) still stores messages. Stop nothing else there until it is repaired."] : [])
     return Incident(
       lost + effects, "In \(region), \(first.text)", details: details, remedies: lost.map(\.remedy),
@@ -192,7 +194,8 @@ struct IncidentFinder {
     var groups: [[Finding]] = []
     var positions: [[String]: Int] = [:]
     for finding in remaining.worstFirst {
-      let key: [String] = [finding.code.rawValue, finding.remedy, finding.remedy.isEmpty ? finding.text : ""]
+      var key: [String] = [finding.code.rawValue, finding.remedy, finding.remedy.isEmpty ? finding.text : ""]
+      if case .storage(let region)? = finding.cause { key = [region] }
       let position: Int = positions[key] ?? groups.count
       if position == groups.count { groups.append([]) }
       positions[key] = position

@@ -27,7 +27,9 @@ struct Situation {
   func stranded(in region: String) -> [(namespace: String, target: String)] {
     lag.replicatedNamespaces.compactMap { namespace -> (namespace: String, target: String)? in
       guard lag.activeRegions[namespace] == region,
-        !lag.autoFailover.contains(where: { $0.namespace == namespace && $0.mode == .enforcing }),
+        !lag.autoFailover.contains(where: {
+          $0.namespace == namespace && $0.mode == .enforcing && !$0.eligibleStandbys.isEmpty
+        }),
         let target = lag.holders(of: namespace).first(where: isCurrent)
       else { return nil }
       return (namespace, target)
@@ -52,7 +54,9 @@ struct Situation {
     let election: AutoFailoverHealth? = lag.autoFailover.first { $0.namespace == namespace && $0.mode == .enforcing }
     let active: String? = election?.activeRegion ?? lag.activeRegions[namespace]
     if let active, isSilent(active) { return .silent(active, heirs: election?.eligibleStandbys ?? []) }
-    if let active, election?.isServed == false || lag.closedRegions.contains(active) { return .stopped(at: active) }
+    if let active, election?.isServed == false || (lag.closedRegions + lag.unwritableRegions).contains(active) {
+      return .stopped(at: active)
+    }
     let held: RegionQuorum? = lag.quorums.first {
       $0.isCurrent && $0.quorum.namespace == namespace && $0.quorum.state.isHoldingProducers
     }

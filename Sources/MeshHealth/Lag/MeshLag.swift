@@ -128,6 +128,8 @@ public struct MeshLag: Sendable, Equatable {
   /// By namespace, for those that have one.
   var activeRegions: [String: String] = [:]
   var closedRegions: [String] = []
+  /// Those in which no broker could store a test message. Only the doctor finds this out.
+  var unwritableRegions: [String] = []
   /// The regions that, in their last report and since, have had no backlog and have sent all clients elsewhere.
   var idleStandbys: [String] = []
   /// See ``findProtected(complete:)``.
