@@ -6,6 +6,7 @@ import pytest
 
 from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
 from meridian import eventually
+from sites import Sites
 from test_copy_audit import assert_backlog, publish
 
 # Since it was written, `former` has lost its grant, the retention has grown, and drill/gone was deleted.
@@ -23,6 +24,14 @@ namespaces:
     grants: {{ former: [produce] }}
     policies: {{ protection: {{ keep: 1d }}, enforcedResidencyDeny: [cn] }}
     overrides: {{ us: {{ policies: {{ maxProducersPerTopic: 7 }} }} }}
+"""
+ONE_WAY_FILE = """
+regions: { us: {}, eu: {} }
+links: [{ between: [us, eu] }]
+tenants: { drill: {} }
+namespaces:
+  drill/in: { retentionTime: 1d, overrides: { us: { sendTo: [] } } }
+  drill/out: { retentionTime: 1d, overrides: { eu: { sendTo: [] } } }
 """
 
 
@@ -67,8 +76,8 @@ def test_a_destroyed_region_becomes_a_full_member_and_takes_over(voters):
         eventually(lambda: drill.is_active("eu"), TIMEOUT)
 
         output = voters.run(*rebuild)
-        print(output)
         assert "refill drill/" not in output and "us can take over drill/orders" in output, output
+        assert "is lost. That can affect drill/unlisted." in output, output
         assert "the file has drill/gone in us" in output and drill.is_active("eu")
         assert "configured" not in drill.decisions("us") and "leaseLifted" not in drill.decisions("eu")
         after, own = (site.admin("GET", f"namespaces/{drill.namespace}") for site in (eu, us))
@@ -109,3 +118,24 @@ def test_a_region_without_a_vote_fails_plans_until_the_printed_remedy_has_run(vo
         drill.await_settled("us")
         voters.us.kill()
         assert_backlog(drill, drill.await_failover(), "t", range(5))
+
+
+@pytest.mark.parametrize("is_closed", [True, False])
+def test_one_way_replication_keeps_its_direction_and_its_history(tmp_path, is_closed):
+    """An open region can have got its namespaces without their messages."""
+    file = tmp_path / "mesh.yaml"
+    file.write_text(ONE_WAY_FILE)
+    with Sites(tmp_path) as sites:
+        sites.run("mesh", "apply", file, "--yes")
+        for name, origin in (("in", "eu"), ("out", "us")):
+            sites.run("produce", f"drill/{name}/t", name, f"--context={origin}")
+        sites.run("lag", "--until-ok", "--max-wait=2m")
+        eventually(lambda: sites.eu.admin("GET", "persistent/drill/out/t/stats")["msgInCounter"], TIMEOUT)
+        destroy(sites.us)
+        sites.us.start(*["--closed"] if is_closed else [])
+        if not is_closed:
+            sites.run("mesh", "apply", file, "--yes")
+        sites.run("mesh", "rebuild", file, "--region=us", "--yes")
+        assert "The regions match the file" in sites.run("mesh", "apply", file, "--dry-run", "--prune")
+        for name in ("in", "out"):
+            assert name in sites.run("consume", f"drill/{name}/t", "--from=earliest", "-n", 1, "--context=us").split()

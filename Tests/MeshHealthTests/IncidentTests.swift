@@ -78,6 +78,10 @@ import Transport
     #expect(!isSafe(partial))
   }
 
+  @Test func aStandbyThatDoesNotHearTheActiveRegionPromisesNothing() {
+    #expect(!view(site("us"), site("eu") { $0.silentVoters = ["us"] }).lag(asOfMs: 0).isProtected)
+  }
+
   @Test func withoutAQuorumTheBacklogHasOneCopy() {
     var us = Fixture.status("us", to: ["eu"])
     us.report.links[0].behindMessages = 2

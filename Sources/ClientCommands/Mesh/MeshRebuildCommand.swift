@@ -19,7 +19,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
       is still the active one.
 
       Example: meridian mesh rebuild mesh.yaml --region us
-      """)
+      """, keywords: ["restore", "refill"])
 
   @Argument(help: ArgumentHelp("The mesh file, or - for standard input.", valueName: "file")) var file: PathArgument
   @Option(help: ArgumentHelp("The region to rebuild, by its name in the file.", valueName: "region")) var region: String
@@ -80,7 +80,13 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     let name: String = plan.region.name
     let moved: [String] = plan.namespaces.filter { ($0.activeRegion ?? name) != name }.map { "\($0.name)" }
     let count: String = Humanize.counted(plan.namespaces.count, "namespace")
-    return ["\(name) is open to clients, and has \(count) of the mesh.", "To check the mesh: meridian lag --until-ok"]
+    let exposed: [String] = plan.namespaces.filter(\.mayHaveLostMessages).map { "\($0.name)" }
+    let loss: String =
+      "Warning: any message that the old \(name) had not replicated is lost. That can affect "
+      + "\(exposed.prefix(10).joined(separator: ", "))\(exposed.count > 10 ? " and \(exposed.count - 10) more" : "")."
+    return ["\(name) is open to clients, and has what the other regions store of \(count)."]
+      + (exposed.isEmpty ? [] : [loss])
+      + ["To check the mesh: meridian lag --until-ok"]
       + moved.prefix(10).map { "To fail back, if you want to: meridian failover run \($0) --to \(name)" }
   }
 

@@ -26,7 +26,9 @@ extension MeshLag {
     for election in autoFailover {
       let isSafe: Bool =
         election.promisesEveryMessage && synchronous.contains([election.activeRegion, election.namespace])
-        && !current.isDisjoint(with: election.eligibleStandbys)
+        // An active region that is cut off may have continued alone since its last report.
+        && !election.silentVoters.contains(election.activeRegion)
+        && !current.subtracting(election.silentVoters).isDisjoint(with: election.eligibleStandbys)
       if !isSafe { excluded.insert(election.namespace) }
     }
     return Set(autoFailover.map(\.namespace)).subtracting(excluded)

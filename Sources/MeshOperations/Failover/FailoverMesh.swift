@@ -118,6 +118,7 @@ package struct FailoverMesh: Sendable {
 
   /// The state of a namespace in all of its regions. Throws if none of them reports it.
   package func survey(of namespace: NamespaceName, around start: String? = nil) async throws -> FailoverSurvey {
+    guard !hasOnlyWitnesses else { throw noResponse }
     let survey = await coordinator(of: namespace, around: start).survey()
     guard !survey.states.isEmpty else { throw MeshError(survey.unreachable.values.sorted().joined(separator: "; ")) }
     return survey

@@ -78,7 +78,9 @@ package struct RebuildOperation: MeshOperation {
     for namespace in plan.namespaces {
       do {
         if let request = namespace.refill { try await refill(request, isNew: namespace.isNew, regions, progress) }
-        try await apply(.afterMessages, of: namespace.name, progress)
+        // Voting regions replicate in all directions, whatever an old file says.
+        try await apply(
+          .afterMessages(narrows: namespace.isNew && !namespace.hasElections), of: namespace.name, progress)
         if namespace.hasElections { try await restoreVote(on: namespace.name, regions, progress) }
       } catch {
         errors += ["\(namespace.name) is not finished:"] + ((error as? MeshError)?.lines ?? ["\(error)"])

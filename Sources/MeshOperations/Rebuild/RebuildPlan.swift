@@ -12,6 +12,8 @@ package struct RebuildPlan: OperationPlan {
     var isNew: Bool = false
     var hasElections: Bool = false
     package var activeRegion: String?
+    /// Whether the old region can have acknowledged messages that it never replicated.
+    package var mayHaveLostMessages: Bool = false
   }
 
   package let region: RegionClient
@@ -72,8 +74,11 @@ package struct RebuildPlan: OperationPlan {
       survey.auto.map { $0.policy.mode != .off && $0.policy.regions.contains(region.name) } == true
     let own: RefillState = try await region.refillState(of: namespace.name, to: region.name)
     namespace.isNew = isClosed || !own.hasNamespace
-    let isRefilled: Bool = !isClosed || closure.refilled.contains("\(namespace.name)")
-    if isRefilled, own.hasNamespace, own.order?.region != region.name {
+    let takeover: NamespaceHome.Takeover? = survey.home.takeover
+    namespace.mayHaveLostMessages =
+      survey.home.region == nil || takeover?.regions.contains(region.name) == true && takeover?.losslessIn == nil
+    // Only a closed region remembers its refills. An open one may have got its namespaces without their history.
+    if isClosed, closure.refilled.contains("\(namespace.name)"), own.hasNamespace, own.order?.region != region.name {
       let state: FailoverState = try await region.get(AdminPath.failover(namespace.name))
       if state.copy?.isInDoubt != true { return namespace }
     }
@@ -81,7 +86,7 @@ package struct RebuildPlan: OperationPlan {
       let heir: String = survey.auto?.eligibleStandbys.first ?? known.first?.region ?? "REGION"
       throw MeshError(lines: [
         "\(region.name) is still the active region of \(namespace.name), so nothing was changed",
-        "First move it: meridian failover run \(namespace.name) --to \(heir) --force",
+        "If it has lost its data, first move the namespace: meridian failover run \(namespace.name) --to \(heir) --force",
       ])
     }
     namespace.refill = request

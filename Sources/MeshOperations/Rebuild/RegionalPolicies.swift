@@ -11,7 +11,8 @@ struct RegionalPolicies: Sendable {
     /// Residency, offload and the rest apply from the first message on.
     case beforeMessages(isNew: Bool)
     /// Protection would prevent a `--replace` that the refill asks for.
-    case afterMessages
+    /// - Parameter narrows: whether the region stops sending where the file's `sendTo` does not.
+    case afterMessages(narrows: Bool)
   }
 
   let spec: MeshSpec
@@ -49,7 +50,27 @@ struct RegionalPolicies: Sendable {
     try TenantDiff(name: name.tenant, namespaces: [], region: snapshot, mesh: mesh).addSteps(
       for: TenantInfo(), to: &plan)
     try SettingsDiff(wanted, mesh: mesh).addSteps(to: &plan)
+    if case .afterMessages(narrows: true) = stage { try narrow(name, in: snapshot, &plan) }
     return plan
+  }
+
+  /// A refilled namespace replicates to every source. A region that the file's namespace lacks was added later, and stays.
+  private func narrow(_ name: NamespaceName, in snapshot: RegionSnapshot, _ plan: inout ApplyPlan) throws {
+    guard let declared = spec.namespaces.first(where: { $0.name == name }), let own = declared.copy(in: region) else {
+      return
+    }
+    let present: [String] = snapshot.destinations(of: name)
+    let dropped: [String] = present.filter { own.reached.contains($0) && !own.destinations.contains($0) }
+    guard !dropped.isEmpty else { return }
+    let kept: [String] = [region] + present.filter { !dropped.contains($0) }
+    if snapshot.namespaces[name]?.policies.replicationQuorum?.regions ?? 0 > kept.count {
+      let scope: String = snapshot.namespaces[name]?.sync?.regions.isEmpty == false ? "?local=true" : ""
+      let path: String = AdminPath.namespace(name, NamespaceSetting.quorum) + scope
+      plan.add(.quorums, try RegionChange(region, "remove \(NamespaceSetting.quorum) of \(name)", "DELETE", path))
+    }
+    let summary: String = "stop replicating \(name) to \(dropped.joined(separator: ", ")), as the file says"
+    plan.add(
+      .narrowReplication, try RegionChange(region, summary, "POST", AdminPath.namespace(name, "replication"), kept))
   }
 
   private func copy(_ declared: MeshSpec.Copy, _ stage: Stage, present: NameMap<JSONValue>) -> MeshSpec.Copy {
