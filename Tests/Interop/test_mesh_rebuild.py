@@ -25,6 +25,10 @@ namespaces:
     policies: {{ protection: {{ keep: 1d }}, enforcedResidencyDeny: [cn] }}
     overrides: {{ us: {{ policies: {{ maxProducersPerTopic: 7 }} }} }}
 """
+THREE_REGIONS_FILE = """
+regions: { us: {}, eu: {}, ap: {} }
+links: [{ between: [us, eu] }, { between: [us, ap] }, { between: [eu, ap] }]
+"""
 ONE_WAY_FILE = """
 regions: { us: {}, eu: {} }
 links: [{ between: [us, eu] }]
@@ -139,3 +143,24 @@ def test_one_way_replication_keeps_its_direction_and_its_history(tmp_path, is_cl
         assert "The regions match the file" in sites.run("mesh", "apply", file, "--dry-run", "--prune")
         for name in ("in", "out"):
             assert name in sites.run("consume", f"drill/{name}/t", "--from=earliest", "-n", 1, "--context=us").split()
+
+
+def test_a_region_that_is_lost_during_its_own_refill_is_replaced_and_rebuilt(tmp_path):
+    file = tmp_path / "mesh.yaml"
+    file.write_text(THREE_REGIONS_FILE)
+    with Voters(tmp_path, ("us", "eu", "ap")) as voters, AutoDrill(voters, "orders", "") as drill:
+        publish(drill, "t", range(5))
+        drill.await_ok()
+        # What an interrupted `refill --replace` leaves in the sources.
+        order = {"id": 1, "purpose": "refill", "region": "us", "sources": ["ap", "eu"], "lostRegions": []}
+        order |= {"topic": f"persistent://{drill.namespace}/t", "holdsProducers": True, "bytesPerSecond": 0}
+        path = f"/meridian/v1/namespaces/{drill.namespace}/refill"
+        for source in (voters.eu, voters.ap):
+            source.admin("POST", path, order)
+        destroy(voters.us)
+        winner = drill.await_failover()
+        assert_backlog(drill, winner, "t", range(5))
+        voters[winner].admin("POST", path, order)
+        voters.us.start("--closed")
+        assert "us can take over" in voters.run("mesh", "rebuild", file, "--region=us", "--yes")
+        drill.await_settled(winner)

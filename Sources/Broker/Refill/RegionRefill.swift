@@ -38,7 +38,8 @@ package struct RegionRefill: RefillSite {
       throw PolicyError(.badRequest, "Topic \(topic) is not in namespace \(namespace)")
     }
     try await broker.policies.updateNamespace(namespace) { policies in
-      if let present = policies.refill,
+      // The refill of a region that is lost cannot go on, and must not keep the survivors from taking over.
+      if let present = policies.refill, order.purpose == .refill || !order.lostRegions.contains(present.region),
         present.purpose != order.purpose || present.purpose == .refill && present.id != order.id
       {
         throw PolicyError(.conflict, present.conflict(in: namespace))

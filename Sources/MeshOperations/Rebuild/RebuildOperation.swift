@@ -108,6 +108,10 @@ package struct RebuildOperation: MeshOperation {
   ) async throws {
     var request: RefillRequest = request
     request.bytesPerSecond = bytesPerSecond
+    if try await members.client(target).regions(of: request.namespace) == nil {
+      // The old region may have been lost during a refill of its own.
+      _ = try await RefillCancellation(request, of: target, in: regions).run { _ in }
+    }
     var operation: RefillOperation = RefillOperation(request, of: target, in: regions)
     operation.stallTimeout = stallTimeout
     let proposal: RefillRequest.Proposal = try await operation.plan()
