@@ -23,15 +23,13 @@ import sys
 import threading
 
 from balancer import HAPROXY, HAS_PRIVATE_HOSTS, with_hosts
-from drills import IS_FULL
 from meridian import eventually
 from printed_java import HAS_JAVA, java_command
 
 FRAMEWORKS = os.environ.get("MERIDIAN_FRAMEWORKS")
 # HAProxy has a loopback address of its own, because its admin port is outside the block of reserved ports.
 SHARED_NAME, SHARED_HOST = "pulsar.meridian.test", "127.0.0.2"
-# Without a shared address, Rust needs minutes to leave a frozen region.
-TIMEOUT = 360 if IS_FULL else 180
+TIMEOUT = 180
 # What a load balancer or a language needs and this machine lacks.
 BALANCER_LACKS = None if HAPROXY and HAS_PRIVATE_HOSTS else "haproxy, and permission for `unshare --mount`"
 MISSING = {

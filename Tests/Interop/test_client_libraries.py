@@ -1,5 +1,6 @@
 """Java, Python, Go and Rust with the printed settings, through every kind of failover. `make drills` runs all cases and steps."""
 
+import contextlib
 import os
 import re
 import signal
@@ -49,9 +50,10 @@ def run_all_steps(drill, us, eu):
         for proxy in PROXIES:
             stop_proxy(drill, us, proxy)
         # The clients have all moved to the first.
-        with us.frozen(PROXIES[0]), drill.step("silent proxy", us):
-            pass
-        us.await_serving()
+        with silence(drill, us):
+            with us.frozen(PROXIES[0]), drill.step("silent proxy", us):
+                pass
+            us.await_serving()
     lose_standby(drill, "lost standby", us, eu)
     move(drill, "planned failover", eu)
     move(drill, "failback", us)
@@ -59,15 +61,16 @@ def run_all_steps(drill, us, eu):
     lose_standby(drill, "lost standby after a move", us, eu)
     move(drill, "second planned failover", eu)
     if drill.is_automatic:
-        drill.await_standby(us)
-        with eu.frozen(), drill.step("frozen active region", us):
-            pass
-        drill.await_standby(eu)
-        if drill.has_proxies:
-            with drill.isolated(us), drill.step("dropped packets, damped", eu):
+        with silence(drill, eu):
+            drill.await_standby(us)
+            with eu.frozen(), drill.step("frozen active region", us):
                 pass
-        else:
-            move(drill, "third planned failover", eu)
+            drill.await_standby(eu)
+            if drill.has_proxies:
+                with drill.isolated(us), drill.step("dropped packets, damped", eu):
+                    pass
+            else:
+                move(drill, "third planned failover", eu)
     rotate_ca(drill, eu, us)
     lose(drill, eu, us)
     with drill.step("start while a region is down", us):
@@ -75,6 +78,15 @@ def run_all_steps(drill, us, eu):
     if not drill.is_automatic:
         # Without a quorum, the last messages of the lost region arrive when it returns.
         eu.launch()
+
+
+@contextlib.contextmanager
+def silence(drill, active_afterwards):
+    """Rust takes part only through a shared address. By itself, it needs 150 s to give up on each silent connection."""
+    absent = [] if drill.is_shared else ["rust"]
+    drill.finish([one for one in drill.applications if one.language in absent])
+    yield
+    drill.start_applications(active_afterwards, absent)
 
 
 def check_advice(drill):
