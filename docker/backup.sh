@@ -215,7 +215,7 @@ restore() { # file, [--metadata]
   else
     save START_CLOSED true
     restore_revocations
-    echo "$region: run \`$0 up --closed\`. The refill then restores the namespaces and their messages from the other sites."
+    echo "$region: run \`$0 up --closed\`. \`meridian mesh rebuild\` then restores the namespaces and their messages from the other sites."
   fi
 }
 

@@ -216,8 +216,9 @@ report_closure() { # whether this command has asked for a closed start
   if ! on "$(host_of "$proxy")" compose "$region" exec -T "$proxy" bash -c ': </dev/tcp/127.0.0.1/6651' 2>/dev/null; then
     cat <<STEPS
 
-Site $region is closed to clients. It opens when you have refilled each namespace from your workstation:
-  meridian replication refill NAMESPACE --region $region
+Site $region is closed to clients. It opens when you have rebuilt it from your workstation:
+  meridian mesh rebuild mesh.yaml --region $region
+Without a mesh file, refill each namespace: meridian replication refill NAMESPACE --region $region
 To open it without a refill: meridian replication open --region $region
 STEPS
   elif [ "$1" = true ]; then

@@ -166,7 +166,7 @@ def restore_topic(mesh, site, _):
 def rebuild(mesh, site, _):
     """It does not fail back, so that the next kill needs the rebuilt site's vote and messages."""
     follow(mesh, site, "Back up a Compose site", BACKUP)
-    with mesh.step(f"destroy {site}"):
+    with mesh.step(f"destroy {site} for the rebuild"):
         mesh.kill(site)
         mesh.run(site, for_site(site, "docker/site.sh down -v; rm ../us.backup"))
     follow(mesh, site, r"[12]\.", REBUILD)
