@@ -97,6 +97,25 @@ def test_regions_that_stop_in_turn_hand_over(voters):
         eventually(lambda: drill.disable() or True, TIMEOUT, 1, "the voters are back")
 
 
+@full_only
+def test_regions_that_stop_together_continue_after_their_start(tmp_path):
+    with Voters(tmp_path) as voters, AutoDrill(voters, "together") as drill:
+        drill.start_applications("python")
+        regions = (voters.us, voters.eu)
+        for region in regions:
+            region.process.send_signal(signal.SIGTERM)
+        assert [region.process.wait(TIMEOUT) for region in regions] == [0, 0]
+        logs = "".join((region.directory / "log").read_text() for region in regions)
+        print(*(line for line in logs.splitlines() if "handover before stopping" in line), sep="\n")
+        assert "outcome=not handed over: " in logs
+        for region in regions:
+            region.start()
+        drill.flows()
+        active = await_other(drill, None)
+        drill.await_settled(active)
+        drill.finish("both regions stop", active)
+
+
 def test_an_order_reaches_the_active_region_over_the_link(voters):
     with AutoDrill(voters, "ordered") as drill:
         publish(drill, voters.us, 3)
