@@ -171,6 +171,8 @@ class GuideMesh(Sites):
         return call("docker", "ps", "-q", *(f"--filter=label=com.docker.compose.{label}" for label in labels)).split()
 
     def kill(self, site):
+        # A starved machine can cost the standby its eligibility just after the health check.
+        eventually(lambda: other(site) in self.state(site)["eligibleStandbys"], TIMEOUT, 1, "the standby is eligible")
         call("docker", "kill", *self.containers(site))
         eventually(lambda: self.is_active(other(site)), TIMEOUT, 0.5, f"{other(site)} is elected")
 
