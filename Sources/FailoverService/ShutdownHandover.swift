@@ -81,6 +81,9 @@ struct ShutdownHandover: Sendable {
       try await pause(for: .milliseconds(100))
     }
     await broker.elector.announceLeaving()
+    // An elector that has just taken the seat of a stopped broker has heard no voter yet.
+    let heard: NIODeadline = .now() + .seconds(3)
+    while missesVoter, .now() < heard { try await pause(for: .milliseconds(50)) }
     _ = await departure.namespaces.concurrentMap(atOnce: 64) { (namespace: NamespaceName) async -> Void in
       let outcome: Departure.Outcome = await departure.move(namespace)
       if !Task.isCancelled { outcomes.withLockedValue { $0[namespace] = outcome } }
@@ -92,6 +95,10 @@ struct ShutdownHandover: Sendable {
   }
 
   private var local: String { broker.policies.localCluster }
+
+  private var missesVoter: Bool {
+    broker.heldMandates.values.contains { $0.policy.voters.contains { $0 != local && broker.leases.isSilent($0) } }
+  }
 
   /// Whether another region's receipts still wait for this one, although they need not.
   private var isAwaited: Bool {
