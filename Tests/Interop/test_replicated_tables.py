@@ -174,7 +174,7 @@ def test_a_region_added_after_a_refill_is_told_how_to_get_the_keys(table):
     table.run("replication enable {} --regions us,eu,ap --subscriptions")
     command = [BINARY, "lag", "--namespace", table.namespace]
     environment = os.environ | table.sites.environment
-    advice = "replication refill TOPIC --region ap --replace"
+    advice = f"replication refill persistent://{table.namespace}/t --region ap --replace"
     eventually(lambda: advice in subprocess.run(command, env=environment, capture_output=True, text=True).stdout)
     table.run("replication refill {}/t --region ap --replace --yes")
     table.settle()

@@ -89,6 +89,26 @@ import Transport
     #expect(lines[1] == "Only us has a copy of at most 2 messages (0.00s, 0B).")
   }
 
+  @Test func aRegionThatStartedEmptyAndOpenIsOneFinding() {
+    var us = site("us") { ($0.silentVoters, $0.eligibleStandbys) = (["eu"], []) }
+    us.report.links[0].state = .down
+    var eu = Fixture.status("eu", incarnation: 2)
+    eu.namespaces = []
+    let lines = doctor(view(us, eu))
+    #expect(failures(lines) == ["FAIL  eu has lost its data, and is open to clients without it."], "\(lines)")
+    #expect(lines.contains("        meridian mesh rebuild mesh.yaml --region eu"))
+  }
+
+  @Test func aReplacementNamesItsFirstTopic() {
+    let command = "`meridian replication refill persistent://a/b/t --region eu --replace`"
+    let partitions = ["persistent://a/b/t-partition-1", "persistent://a/b/t-partition-0"]
+    #expect(RepairCommand.replacing(partitions, in: "eu") == command)
+    #expect(
+      RepairCommand.replacing(partitions + ["persistent://a/b/u"], in: "eu")
+        == command + ", and repeat it for the other topics")
+    #expect(RepairCommand.replacing(["persistent://a/b/$(x)"], in: "eu").contains("refill TOPIC "))
+  }
+
   @Test func aDeadRegionIsOneFinding() {
     var us = site("us") { ($0.silentVoters, $0.eligibleStandbys) = (["eu"], []) }
     us.report.links[0].state = .down

@@ -138,7 +138,8 @@ struct FailoverChecks {
       situation.isUnattended ? .notice : isForced ? .warning : .critical, .refusedCredentials,
       "\(target) would refuse the credentials of clients that are connected to \(source)", items: refused,
       remedy:
-        "Use a role with grants, and `meridian replication enable --share-credentials`. For a functions worker or "
+        "Use a role with grants, and run `meridian replication enable \(namespace) --regions \(regions(from: source)) "
+        + "--share-credentials`. For a functions worker or "
         + "another superuser, list both regions' public keys in tokenPublicKey in both regions. That shares superusers: "
         + "each region can then administer the other.")
   }

@@ -99,10 +99,10 @@ package struct Readiness: Sendable {
       }
       let areAllAccepted: Bool = gaps.contains { $0.subject.region == source && $0.severity == .notice }
       func isOpen(_ gap: ReplicationGap) -> Bool { !accepted.contains { $0.gaps.includes(gap) ?? areAllAccepted } }
+      let topics: [String] = facts.topics.filter { $0.deletedInTarget.map(isOpen) == true }.map(\.name)
       return finding(
-        .critical, .gap, "\(to) has deleted messages that \(source) retains in these topics",
-        items: facts.topics.filter { $0.deletedInTarget.map(isOpen) == true }.map(\.name),
-        remedy: "Run `meridian replication refill TOPIC --region \(to) --replace`. "
+        .critical, .gap, "\(to) has deleted messages that \(source) retains in these topics", items: topics,
+        remedy: "Run \(RepairCommand.replacing(topics, in: to)). "
           + "To accept the loss: `meridian accept-loss --link \(source):\(to) --namespace \(namespace)`.")
     }
   }

@@ -26,6 +26,7 @@ struct TargetFitness {
       state?.isClosed != true && target.survey.states.values.contains { $0.auto?.sickVoters?.contains(name) == true }
     let storage: String = target.facts.storageProblem ?? (isSick ? "its test writes fail" : "")
     let address: AddressStatus? = state?.auto?.publicAddress
+    let rolledBack: [String] = target.facts.topics.filter { $0.isRolledBack == true }.map(\.name)
     return [
       readiness.finding(
         severity, .storage, "\(name) cannot store messages", items: storage.isEmpty ? [] : [storage],
@@ -36,9 +37,8 @@ struct TargetFitness {
       readiness.finding(
         severity, .rolledBack,
         "\(name) was restored from an older copy, and lacks messages that it published in these topics",
-        items: target.facts.topics.filter { $0.isRolledBack == true }.map(\.name),
-        remedy:
-          "Run `meridian replication refill TOPIC --region \(name) --replace`, or see docs/guides/rebuild-a-region.md"),
+        items: rolledBack,
+        remedy: "Run \(RepairCommand.replacing(rolledBack, in: name)), or see docs/guides/rebuild-a-region.md"),
     ]
   }
 

@@ -50,6 +50,7 @@ extension MeshView {
     guard !all.isEmpty else { return [] }
     let lost: Set<String> = Set(losses.map(\.origin))
     let settled: Set<String> = Set(currentStatuses.map(\.region) + acceptedLosses.map(\.origin.region))
-    return all.filter { lost.contains($0.origin) || !settled.contains($0.origin) }
+    // No relay returns messages to their origin. That is a loss, which has its own finding.
+    return all.filter { $0.origin != $0.to && (lost.contains($0.origin) || !settled.contains($0.origin)) }
   }
 }

@@ -83,9 +83,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let topics: String =
       group.examples.map(\.description).joined(separator: ", ") + more
       + (group.kind.isLoss && unlisted > 0 ? ", with \(unlisted) further topics not listed" : "")
-    let one: String? = group.count == 1 ? group.examples.first?.partitionedTopic.description : nil
-    let isPlain: Bool = one?.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) } == true
-    let replace: String = "`meridian replication refill \(isPlain ? one ?? "" : "TOPIC") --region \(region) --replace`"
+    let replace: String = RepairCommand.replacing(group.examples.map(\.description), in: region)
     return switch group.kind {
     case .behind:
       finding(

@@ -64,18 +64,19 @@ struct LinkGaps: Equatable {
 
   /// The messages that a refill has restored in the origin are reported as a gap from the start of a range of ledger IDs.
   private var refillAdvice: String {
-    if records.contains(where: { $0.gap.reason == .deleted }) {
-      return
-        "If \(name.from == name.to ? "another region" : name.from) still has the messages of a deleted topic, run `meridian replication refill TOPIC --region \(name.to) --replace`. "
+    let deleted: [String] = records.filter { $0.gap.reason == .deleted }.map(\.topic)
+    if !deleted.isEmpty {
+      return "If \(name.from == name.to ? "another region" : name.from) still has the messages of a deleted topic, run "
+        + "\(RepairCommand.replacing(deleted, in: name.to)). "
         + "If the topic should not exist, run `meridian topics delete TOPIC --all-regions`. "
     }
-    let isRestorable: Bool = records.contains { (record: TopicGap) -> Bool in
+    let restorable: [TopicGap] = records.filter { (record: TopicGap) -> Bool in
       let gap: ReplicationGap = record.gap
       return (gap.reason ?? .lost) == .lost && gap.fromLedgerId >= 0 && gap.fromEntryId < 0
     }
-    guard isRestorable else { return "" }
-    return "If \(name.from) still has the messages or keys, run "
-      + "`meridian replication refill TOPIC --region \(name.to) --replace`. "
+    guard !restorable.isEmpty else { return "" }
+    let command: String = RepairCommand.replacing(restorable.map(\.topic), in: name.to)
+    return "If \(name.from) still has the messages or keys, run \(command). "
   }
 
   static func cause(of gap: ReplicationGap, to: String) -> String {

@@ -18,6 +18,7 @@ struct IncidentFinder {
     var found: [Incident?] = lag.regions.filter { !$0.isCurrent }.map { finder.silence(of: $0) }
     found += Set(lag.autoFailover.compactMap(\.silentWitness)).sorted().map { finder.silence(ofWitness: $0) }
     found += lag.closedRegions.map { finder.closure(of: $0) }
+    found += lag.regions.filter(\.isCurrent).map { finder.emptiness(of: $0) }
     found += lag.regions.map { finder.vote(of: $0.name) }
     found += lag.regions.map { finder.members(of: $0.name) }
     found += lag.regions.filter { $0.isCurrent && !$0.answered }.map { finder.noAnswer(from: $0) }
@@ -97,11 +98,30 @@ struct IncidentFinder {
       remaining += own
       return nil
     }
-    let lacks: [Finding] = take { [.loss, .relayedLoss, .doubt, .gap].contains($0.code) && $0.subject.to == region }
+    let lacks: [Finding] = takeLacks(of: region)
     let all: [Finding] = own + lacks + takeEffects(of: region) + take { $0.cause == .vote(region) }
     return Incident(
       all, "\(region) was rebuilt, and is closed to clients until it is refilled.", details: lacks.map(\.text),
       remedies: [closed.remedy] + releases(in: all))
+  }
+
+  private mutating func takeLacks(of region: String) -> [Finding] {
+    take { [.loss, .relayedLoss, .doubt, .gap].contains($0.code) && $0.subject.to == region }
+  }
+
+  /// A region that has started without its data, and without `--closed`.
+  private mutating func emptiness(of region: MeshLag.Region) -> Incident? {
+    let name: String = region.name
+    let isRebuilt: Bool =
+      lag.losses.contains { $0.origin == name && $0.missingIn == name } || context.contains { $0.cause == .vote(name) }
+    guard isRebuilt, region.isTruncated != true, lag.routes.contains(where: { $0.to == name }),
+      !lag.routes.contains(where: { $0.from == name })
+    else { return nil }
+    let lacks: [Finding] = takeLacks(of: name)
+    let all: [Finding] = lacks + takeEffects(of: name) + take { $0.cause == .vote(name) }
+    return Incident(
+      all, "\(name) has lost its data, and is open to clients without it.", details: lacks.map(\.text),
+      remedies: [RepairCommand.rebuilding(name)] + releases(in: all))
   }
 
   private mutating func vote(of region: String) -> Incident? {

@@ -144,7 +144,8 @@ package struct ReplicationStatus: Encodable, Sendable {
     for own in sharing {
       for other in regions where other.problem == nil && other.name != own.name && !other.issuers.contains(own.name) {
         found.insert(
-          "\(other.name) does not accept the credentials of \(own.name). Repeat `enable --share-credentials`.")
+          "\(other.name) does not accept the credentials of \(own.name). Run `meridian replication enable \(namespace) "
+            + "--regions \(regions.map(\.name).joined(separator: ",")) --share-credentials`.")
       }
       for (name, record) in own.accepted {
         if !record.lost.isEmpty { found.insert(SharingPlan.lostKeysNote(of: name, in: namespace)) }
