@@ -1,11 +1,13 @@
 """`meridian mesh rebuild` with automatic failover, and a mesh file that is out of date."""
 
 import shutil
+from pathlib import Path
 
 import pytest
 
 from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
 from meridian import eventually
+from processes import run
 from sites import Sites
 from test_copy_audit import assert_backlog, publish
 
@@ -121,6 +123,33 @@ def test_a_region_without_a_vote_fails_plans_until_the_printed_remedy_has_run(vo
         assert "Restore the vote of eu" in output and "Turn elections off" not in output, output
         drill.await_settled("us")
         voters.us.kill()
+        assert_backlog(drill, drill.await_failover(), "t", range(5))
+
+
+@pytest.mark.parametrize("is_closed", [True, False])
+def test_a_region_with_a_new_ca_is_not_finished_until_the_command_is_repeated(voters, is_closed):
+    us, eu, file = voters.us, voters.eu, write_file(voters)
+    rebuild = ("mesh", "rebuild", file, "--region=eu", "--yes")
+    with AutoDrill(voters, "orders") as drill:
+        publish(drill, "t", range(5))
+        destroy(eu)
+        shutil.rmtree(eu.authority)
+        run("certs", "init", "eu", "--dir", eu.authority)
+        eu.renew()
+        eu.start(*["--closed"] if is_closed else [])
+        voters.add_context("eu", eu)
+        if not is_closed:
+            remedy = "meridian mesh rebuild mesh.yaml --region eu"
+            enable = ("failover", "auto", "enable", drill.namespace, "--active=us", "--continue-alone", "--yes")
+            assert remedy in " ".join(voters.run(*enable, code=1).split())
+        output = voters.run(*rebuild, code=1)
+        assert "applications do not trust its new CA" in output, output
+        assert ("eu stays closed" in output) == is_closed, output
+        trust = voters.directory / "trust.pem"
+        voters.run("failover", "client-config", drill.namespace, "--trust-file", trust)
+        assert Path(eu.ca).read_text().strip() in trust.read_text()
+        assert "eu can take over" in voters.run(*rebuild)
+        us.kill()
         assert_backlog(drill, drill.await_failover(), "t", range(5))
 
 

@@ -16,7 +16,8 @@ struct MeshRebuildCommand: AsyncParsableCommand {
 
       Grants and shared policies come from the other regions, and not from the file.
       The command moves no namespace and accepts no loss. It refuses while the region
-      is still the active one.
+      is still the active one. If the region has a new CA, it stops before opening it:
+      give applications the new trust file, and repeat the command.
 
       Example: meridian mesh rebuild mesh.yaml --region us
       """, keywords: ["restore", "refill"])

@@ -67,6 +67,7 @@ package struct AutoFailoverOperation: MeshOperation {
     }
     let status: AutoFailoverStatus = await voters.status()
     var course: AutoFailoverCourse = .enabling(settings, of: namespace, survey, policies: policies, status)
+    course.include(await emptyRegions(in: survey, mesh), refusal: nil)
     course.choose(settings.messageIDs, active: settings.active, survey)
     let addressing: SharedAddressPlan = try await SharedAddressPlan(
       settings.sharedAddress, of: namespace, survey, in: mesh)
@@ -90,6 +91,20 @@ package struct AutoFailoverOperation: MeshOperation {
       }
     }
     return AutoFailoverPlan(namespace, course, voters: voters, mesh: mesh, addressing: addressing)
+  }
+
+  /// A region that answers without the namespace has no vote, and unlike an unreachable one it will not get it back.
+  private func emptyRegions(in survey: FailoverSurvey, _ mesh: FailoverMesh) async -> [Finding] {
+    var found: [Finding] = []
+    for name in survey.unreachable.keys.sorted() {
+      guard let client = mesh[name]?.client else { continue }
+      do { if try await client.regions(of: namespace) != nil { continue } } catch { continue }
+      found.append(
+        Finding(
+          .operation, .critical, of: .init(namespace: "\(namespace)"),
+          "\(name) answers, but does not have \(namespace), so it cannot vote", remedy: RepairCommand.rebuilding(name)))
+    }
+    return found
   }
 
   /// Enabling returns when the active region has its lease and a standby is eligible. Warnings do not stop it.

@@ -90,6 +90,13 @@ package struct RebuildOperation: MeshOperation {
     opening.ignored = absent.lost + absent.omitted
     let closure: RegionOpening.Plan = try await opening.plan()
     if errors.isEmpty { errors = closure.findings.map(\.text) }
+    if errors.isEmpty, plan.hasNewAuthority {
+      let example: String = plan.namespaces.first.map { " \($0.name)" } ?? ""
+      errors = [
+        "\(target) is refilled, but applications do not trust its new CA.",
+        "Give them and HAProxy the trust file that `meridian failover client-config\(example)` writes now.",
+      ]
+    }
     guard errors.isEmpty else {
       let state: String = closure.isClosed ? "\(target) stays closed to clients. " : ""
       throw MeshError(lines: errors + ["\(state)Repeat the command to finish the rebuild."])

@@ -14,11 +14,15 @@ package struct RebuildPlan: OperationPlan {
     package var activeRegion: String?
     /// Whether the old region can have acknowledged messages that it never replicated.
     package var mayHaveLostMessages: Bool = false
+    /// The policies that the file sets for this region alone.
+    var overrides: [String] = []
   }
 
   package let region: RegionClient
   package let survivors: [RegionClient]
   package let isClosed: Bool
+  /// Whether the other regions know it by another CA. Applications then do not trust it either.
+  package private(set) var hasNewAuthority: Bool = false
   package private(set) var namespaces: [Namespace] = []
   package private(set) var findings: [Finding] = []
   let links: ApplyPlan
@@ -26,9 +30,10 @@ package struct RebuildPlan: OperationPlan {
   package var steps: [String] {
     let refills: [String] = namespaces.filter { $0.refill != nil }.map {
       "refill \($0.name) under the regional policies of the file, and compare it"
+        + ($0.overrides.isEmpty ? "" : " (overrides: \($0.overrides.joined(separator: ", ")))")
     }
     let votes: [String] = namespaces.filter(\.hasElections).map { "restore or check the vote on \($0.name)" }
-    return links.steps + refills + votes + (isClosed ? ["open \(region.name) to clients"] : [])
+    return links.steps + refills + votes + (isClosed && !hasNewAuthority ? ["open \(region.name) to clients"] : [])
   }
 
   /// - Parameter absent: the regions that are lost or left out.
@@ -44,6 +49,7 @@ package struct RebuildPlan: OperationPlan {
     }
     self.links = try await links()
     (self.region, self.survivors, isClosed) = (region, survivors, closure.isClosed)
+    try await compareAuthorities()
     let shared: [NamespaceName] = try RegionClosure(isClosed: false).missingNamespaces(of: region.name, among: states)
       .map { try NamespaceName($0) }
     let byName: [String: [FailoverState]] = Dictionary(grouping: states, by: \.namespace)
@@ -60,8 +66,24 @@ package struct RebuildPlan: OperationPlan {
       let others: Set<String> = Set(known.flatMap(\.destinations))
       (request.lost, request.omitted) = (absent.lost.filter(others.contains), absent.omitted.filter(others.contains))
       request.omitted += Set(known.flatMap(\.pulsarClusters)).subtracting(request.omitted).sorted()
-      namespaces.append(try await namespace(request, known, closure))
+      var planned: Namespace = try await namespace(request, known, closure)
+      planned.overrides = declared[name]?.copy(in: region.name)?.overrides.sorted() ?? []
+      namespaces.append(planned)
     }
+  }
+
+  private mutating func compareAuthorities() async throws {
+    guard let own: RegionTrust = try await region.find(AdminPath.meridian(["trust"])) else { return }
+    for survivor in survivors where !hasNewAuthority {
+      let peers: [String: PeerRegion] = try await survivor.find(AdminPath.meridian(["peers"])) ?? [:]
+      let known: [String] = peers[region.name]?.authorities.map(\.fingerprint) ?? []
+      hasNewAuthority = !known.isEmpty && !own.inUse.allSatisfy(known.contains)
+    }
+    guard hasNewAuthority else { return }
+    findings.append(
+      Finding(
+        .operation, .warning, "\(region.name) has a new CA, so applications cannot follow a failover to it yet",
+        remedy: "After the refill, give them and HAProxy the trust file from `meridian failover client-config`."))
   }
 
   private func namespace(_ request: RefillRequest, _ known: [FailoverState], _ closure: RegionClosure) async throws
