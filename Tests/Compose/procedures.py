@@ -14,6 +14,7 @@ from site_hosts import BACKUP, PAGE, REBUILD, SITES, blocks
 from topology import ROOT
 
 CERTIFICATES = (ROOT / "docs/guides/certificates.md").read_text()
+MESSAGE_BACKUP = (ROOT / "docs/guides/back-up-messages.md").read_text()
 
 
 def for_site(site, script):
@@ -141,7 +142,7 @@ def restore_topic(mesh, site, _):
     (mesh.workstation / "backup.credentials").write_text("[default]\naws_access_key_id=a\naws_secret_access_key=b\n")
     copy = f"scp {files} us.example.com:meridian; ssh us.example.com 'cd meridian; docker/site.sh backup-key {files}'"
     mesh.on_both([("workstation", for_site(name, copy)) for name in SITES])
-    (policy,) = re.findall(r"backup: \{ (to: .*) \}", BACKUP)
+    (policy,) = re.findall(r"backup: \{ (to: .*) \}", MESSAGE_BACKUP)
     with open(mesh.workstation / "mesh.yaml", "a") as file:
         print(f'    policies:\n      backup: {{ {policy}, endpoint: "{url}" }}', file=file)
     invoices, here = [f"invoice-{number}" for number in range(20)], f"--context {site}"

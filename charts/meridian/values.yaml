@@ -211,7 +211,7 @@ existingSecrets:
 
 backup:
   # A Secret for `meridian backup`, with the key backup.key and optionally backup.credentials for the object store. The brokers
-  # and the tools pod get these files in /certs. Keep a copy of the key outside Kubernetes. See docs/guides/back-up-metadata.md.
+  # and the tools pod get these files in /certs. Keep a copy of the key outside Kubernetes. See docs/guides/back-up-messages.md.
   secret: ""
 
 networkPolicy:
