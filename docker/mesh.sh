@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs all regions of a topology on this host, each as a cluster of region.yaml. TOPOLOGY is a topology file, or a folder with
+# Runs all regions of a topology on this host, each as a cluster of region.yaml. TOPOLOGY is a mesh file, or a folder with
 # a topology.yaml, a REGION.env for each region, or both. See docker/README.md.
 #
 #   docker/mesh.sh TOPOLOGY up               start and link the regions; it is safe to repeat
@@ -261,7 +261,7 @@ elif [ -f "$topology" ]; then
   folder="" topology_file=$topology
   if [ "$(basename "$topology")" = topology.yaml ]; then folder=$(dirname "$topology"); fi
 else
-  usage_error "$(printf %q "$topology") is not a topology file or a folder; e.g. $0 topologies/active-active up"
+  usage_error "$(printf %q "$topology") is not a mesh file or a folder; e.g. $0 topologies/active-active up"
 fi
 [ $# -ge 2 ] || usage_error "missing command after $topology, e.g. up"
 command=$2

@@ -58,7 +58,7 @@ read_topology() {
     elif description=$("${cli[@]}" mesh describe /dev/stdin <"$topology_file" 2>&1); then
       ignored_because=$(env_files_conflict ${from_files[@]+"${from_files[@]}"})
     elif [[ $description == *"Usage: meridian mesh <subcommand>"* ]]; then
-      ignored_because="the image $image is too old to read topology files; rebuild it"
+      ignored_because="the image $image is too old to read mesh files; rebuild it"
     else
       description=${description#Error: }
       fail "${description//\/dev\/stdin/$topology_file}" 65

@@ -1,4 +1,4 @@
-"""docker/mesh.sh: clusters on one host that are described by a topology file."""
+"""docker/mesh.sh: clusters on one host that are described by a mesh file."""
 
 import re
 import shutil
@@ -59,7 +59,7 @@ def test_wrong_arguments_are_explained(tmp_path):
     def error(*arguments):
         return call("docker/mesh.sh", *arguments, codes=(64, 65, 66), merged=True)
 
-    assert "nowhere is not a topology file or a folder" in error("nowhere", "up")
+    assert "nowhere is not a mesh file or a folder" in error("nowhere", "up")
     assert "has no REGION.env files" in error(tmp_path, "up")
     assert "unknown command or region start: the regions are us eu" in error("topologies/two-region.yaml", "start")
     file = tmp_path / "mesh.yaml"

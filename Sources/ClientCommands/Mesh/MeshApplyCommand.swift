@@ -9,10 +9,10 @@ struct MeshApplyCommand: AsyncParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "apply", abstract: "Make running regions match a mesh file.",
     discussion: """
-      The file has the syntax of a topology file, and names each region by its
+      The mesh file describes the regions and namespaces. It names a region by its
       context. The command prints a plan, and asks before it changes anything. It
       never deletes a tenant, a namespace or a topic, and never undoes a failover.
-      An interrupted run can be repeated. See docs/guides/join-regions.md.
+      An interrupted run can be repeated. See docs/reference/mesh-file.md.
 
       Before it ends a replication, it waits up to 30 s for the existing backlog. A
       namespace that keeps a backlog, or has another problem, does not stop the others.

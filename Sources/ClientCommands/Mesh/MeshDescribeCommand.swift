@@ -7,7 +7,7 @@ import Statistics
 /// `meridian mesh describe`: prints a topology as lines of words, so that `docker/mesh.sh` needs no YAML parser.
 struct MeshDescribeCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "describe", abstract: "Check a topology file and print its contents for scripts.",
+    commandName: "describe", abstract: "Check a mesh file and print its contents for scripts.",
     discussion: """
       Prints one line per item. Lists are separated by commas, and - stands for a value that is not set.
 
@@ -28,7 +28,7 @@ struct MeshDescribeCommand: AsyncParsableCommand {
       Example: meridian mesh describe mesh.yaml
       """)
 
-  @Argument(help: "Topology file (YAML).") var topology: String
+  @Argument(help: "Mesh file (YAML).") var topology: String
 
   func run() async throws {
     var rules: SettingsRules = .current

@@ -3,10 +3,10 @@ import EventLoops
 import Glibc
 import Mesh
 
-/// `meridian mesh up`: starts the regions of a topology file.
+/// `meridian mesh up`: starts the regions of a mesh file.
 struct MeshUpCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "up", abstract: "Start the regions of a topology file, and wait until they are ready and linked.",
+    commandName: "up", abstract: "Start the regions of a mesh file, and wait until they are ready and linked.",
     discussion: """
       A second run starts only missing processes and keeps existing data. Without --detach, it waits until Ctrl-C
       stops every region. With `authentication: true` in the file, clients need a token or a certificate.
@@ -25,7 +25,7 @@ struct MeshUpCommand: AsyncParsableCommand {
         meridian mesh up mesh.yaml --data ./mesh --detach
       """)
 
-  @Argument(help: "Topology file (YAML); defaults to the last topology, or to two example regions.")
+  @Argument(help: "Mesh file (YAML); defaults to the last one, or to two example regions.")
   var topology: String?
   @OptionGroup var mesh: LocalMeshOptions
   @Flag(help: "Return when the mesh is up, and leave it running.") var detach = false
