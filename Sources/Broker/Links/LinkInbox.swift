@@ -27,6 +27,7 @@ package final class LinkInbox: Sendable {
   private typealias Handler = @Sendable (Data, LinkSender) async throws -> Data
 
   private let handlers = NIOLockedValueBox<[LinkMessageKind: Handler]>([:])
+  private let isClosed: ManagedAtomic<Bool> = ManagedAtomic(false)
 
   /// The kinds of messages that this broker accepts.
   var capabilities: LinkCapabilities {
@@ -50,12 +51,19 @@ package final class LinkInbox: Sendable {
   }
 
   /// Releases the handlers, which usually refer to the broker.
-  func close() { handlers.withLockedValue { $0 = [:] } }
+  func close() {
+    isClosed.store(true, ordering: .sequentiallyConsistent)
+    handlers.withLockedValue { $0 = [:] }
+  }
 
   /// Returns the encoded reply.
   func handle(kind: UInt32, body: Data, from sender: LinkSender) async throws -> Data {
     guard let handler = LinkMessageKind(rawValue: kind).flatMap({ kind in handlers.withLockedValue { $0[kind] } })
-    else { throw BrokerError(.unsupported, "This broker \(WireText.unsupportedLinkMessage.rawValue) \(kind)") }
+    else {
+      // The sender would take a missing handler for an earlier release, and go on without an answer.
+      if isClosed.load(ordering: .sequentiallyConsistent) { throw BrokerError.notReady("This broker is stopping") }
+      throw BrokerError(.unsupported, "This broker \(WireText.unsupportedLinkMessage.rawValue) \(kind)")
+    }
     do {
       return try await handler(body, sender)
     } catch let refusal as PolicyError {
