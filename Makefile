@@ -109,6 +109,7 @@ package: build ## Make a tarball, a .deb, symbols and checksums in .build/packag
 bench: build ## Count allocations, retains, copies, system calls and instructions per message; COUNTS=--message-ids compares local and shared IDs
 	@scripts/setup.sh valgrind
 	@Benchmarks/counts.py $(MERIDIAN) $(COUNTS)
+	@Benchmarks/fixed_costs.py $(MERIDIAN)
 
 scorecard: build ## Measure the in-memory figures of docs/performance.md (seven minutes, on a quiet machine)
 	@scripts/venv.sh
