@@ -34,6 +34,12 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
   /// Bytes that the file's records name in entry logs. They count as its own, which bounds what a replay of one file reads.
   private var bypassedInFile: Int = 0
 
+  // Empty between turns. They are properties so that a small group needs no new memory.
+  private var received: [JournalAppend] = []
+  private var group: [JournalAppend] = []
+  private var answers: [(target: any ReplyTarget, replies: [BookieReply])] = []
+  private var answerIndices: [ObjectIdentifier: Int] = [:]
+
   init(journal: Journal, file: JournalFile) {
     self.journal = journal
     self.file = file
@@ -128,13 +134,14 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
   /// Takes what was handed over.
   private func receive() {
     guard !isClosed else { return }
-    guard let appends = mailbox.take() else {
+    guard mailbox.take(into: &received) else {
       isClosed = true
       return
     }
-    guard !appends.isEmpty else { return }
+    guard !received.isEmpty else { return }
+    defer { received.removeAllForReuse() }
     let now = environment.now()
-    for append in appends {
+    for append in received {
       batcher.enqueued(bytes: append.segment?.byteCount ?? 0, entries: append.entries, now: now)
       pending.append(append)
     }
@@ -144,7 +151,7 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
   private func write(count: Int) {
     let start = environment.now()
     batcher.began(count: count, now: start)
-    var group: [JournalAppend] = []
+    defer { group.removeAllForReuse() }
     group.reserveCapacity(count)
     for _ in 0..<min(count, pending.count) { group.append(pending.removeFirst()) }
     let queued: Int = group.reduce(0) { $0 + ($1.segment?.byteCount ?? 0) }
@@ -265,21 +272,21 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
 
   /// One message per connection, however many of its batches were in the group.
   private func answer(_ group: [JournalAppend], isDurable: Bool) {
-    var targets: [ObjectIdentifier: Int] = [:]
-    var replies: [(target: any ReplyTarget, replies: [BookieReply])] = []
     for append in group {
       switch append.completion {
       case .call(let body): body(isDurable)
       case .receipts(let target, let receipts, let refusal):
         let reply = isDurable ? receipts : refusal()
-        if let index = targets[ObjectIdentifier(target)] {
-          replies[index].replies.append(reply)
+        if let index = answerIndices[ObjectIdentifier(target)] {
+          answers[index].replies.append(reply)
         } else {
-          targets[ObjectIdentifier(target)] = replies.count
-          replies.append((target, [reply]))
+          answerIndices[ObjectIdentifier(target)] = answers.count
+          answers.append((target, [reply]))
         }
       }
     }
-    for item in replies { item.target.deliver(item.replies) }
+    for item in answers { item.target.deliver(item.replies) }
+    answers.removeAllForReuse()
+    answerIndices.removeAll(keepingCapacity: true)
   }
 }

@@ -1,5 +1,6 @@
 import BookieWire
 import EventLoops
+import Queues
 
 extension BookieStorage {
   /// Accepts a batch; the receipts follow after its sync.
@@ -62,8 +63,8 @@ extension BookieStorage {
     let isEncoded = target.wantsEncodedReceipts
     var receipts = AddReceipts(isEncoded: isEncoded, capacity: batch.adds.count)
     var refusals = AddReceipts(isEncoded: isEncoded, capacity: 0)
-    var entries: [(ledgerID: Int64, entryID: Int64, location: EntrySegment.Location)] = []
-    entries.reserveCapacity(batch.adds.count)
+    state.accepted.reserveCapacity(batch.adds.count)
+    defer { state.accepted.removeAllForReuse() }
     var refusedIndices: Set<Int> = []
     // Of entries that may be stored already.
     var repeated: Set<Int> = []
@@ -93,7 +94,7 @@ extension BookieStorage {
           if add.entryID <= known, !state.cache.isRefused(ledgerID: add.ledgerID, entryID: add.entryID) {
             repeated.insert(index)
           }
-          entries.append((add.ledgerID, add.entryID, add.location))
+          state.accepted.append((add.ledgerID, add.entryID, add.location))
           state.statistics.addedBytes += Int64(add.location.length)
           receipts.append(response, continuesRun: add.continuesRun)
         } else {
@@ -104,10 +105,10 @@ extension BookieStorage {
       }
       start = end
     }
-    state.statistics.adds += Int64(entries.count)
+    state.statistics.adds += Int64(state.accepted.count)
     state.statistics.refusedAdds += Int64(refusals.count)
-    if !entries.isEmpty {
-      let (written, except, repeated) = (batch, refusedIndices, repeated)
+    if !state.accepted.isEmpty {
+      let (written, entries, except, repeated) = (batch, state.accepted, refusedIndices, repeated)
       let offer: BypassOffer? = isOffered ? BypassOffer(entries: entries, keys: keys, places: EntryPlaces()) : nil
       let place = state.cache.insert(batch.segment, entries, places: offer?.places)
       journals[batch.journal].append(

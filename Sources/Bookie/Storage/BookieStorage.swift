@@ -31,6 +31,8 @@ final class BookieStorage: Sendable {
     var compaction: CompactionKind?
     var suspendedCompactions: Set<CompactionKind> = []
     var isClosed = false
+    /// The entries of the batch that is being accepted. Empty otherwise, and kept for its memory.
+    var accepted: [(ledgerID: Int64, entryID: Int64, location: EntrySegment.Location)] = []
   }
 
   let configuration: BookieConfiguration

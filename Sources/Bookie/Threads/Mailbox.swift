@@ -64,6 +64,16 @@ final class Mailbox<Element>: @unchecked Sendable {
     return taken
   }
 
+  /// Moves everything queued to the empty `batch`, whose memory then holds the next elements.
+  /// - Returns: false when closed and empty.
+  func take(into batch: inout [Element]) -> Bool {
+    precondition(batch.isEmpty, "The previous batch would be queued again")
+    lock.lock()
+    defer { lock.unlock(withValue: isClosed) }
+    swap(&elements, &batch)
+    return !isClosed || !batch.isEmpty
+  }
+
   /// Refuses further elements; the taker gets what is queued and then nil.
   func close() {
     lock.lock()

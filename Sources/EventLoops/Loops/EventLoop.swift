@@ -12,6 +12,8 @@ public protocol EventLoop: EventLoopGroup, SerialExecutor, TaskExecutor {
 
   /// Runs `task` after everything that was handed over before. Any thread.
   func execute(_ task: @escaping @Sendable () -> Void)
+  /// As `execute`, for a task that does not leave the thread. On the loop only; ``assumeIsolated()`` checks that.
+  func executeIsolated(_ task: @escaping () -> Void)
   /// Runs `task` at a time or soon after it. Any thread.
   @discardableResult
   func scheduleTask(deadline: NIODeadline, _ task: @escaping @Sendable () throws -> Void) -> Scheduled<Void>

@@ -8,9 +8,7 @@ public struct NIOIsolatedEventLoop {
   @inlinable public func nonisolated() -> any EventLoop { loop }
 
   /// Runs `task` after everything that was handed over before.
-  @inlinable public func execute(_ task: @escaping () -> Void) {
-    loop.execute(unsafeBitCast(task, to: (@Sendable () -> Void).self))
-  }
+  @inlinable public func execute(_ task: @escaping () -> Void) { loop.executeIsolated(task) }
 
   /// Runs `task` on the loop, later; the future has what it returns or throws.
   @inlinable public func submit<Value>(_ task: @escaping () throws -> Value) -> EventLoopFuture<Value> {

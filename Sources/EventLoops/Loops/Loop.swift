@@ -65,6 +65,8 @@ final class Loop: EventLoop, @unchecked Sendable {
 
   func execute(_ task: @escaping @Sendable () -> Void) { add(.closure(task)) }
 
+  func executeIsolated(_ task: @escaping () -> Void) { add(.closure(task)) }
+
   /// A job of an actor that lives on this loop.
   func enqueue(_ job: consuming ExecutorJob) { add(.actorJob(UnownedJob(job))) }
 

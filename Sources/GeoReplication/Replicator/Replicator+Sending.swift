@@ -70,8 +70,8 @@ extension Replicator {
 
   private func read(from first: Position, _ size: OutboundStream.Reservation, on stream: OutboundStream) {
     let viewEnd: Position? = unreadViewEnd
-    stream.read(from: first, size) { [weak self] result in
-      guard let self, self.stream === stream, state.epoch == stream.epoch else { return }
+    stream.read(from: first, size) { [self] result in
+      guard self.stream === stream, state.epoch == stream.epoch else { return }
       state.readEnded()
       switch result {
       case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")

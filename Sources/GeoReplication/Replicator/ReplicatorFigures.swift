@@ -28,6 +28,8 @@ struct ReplicatorFigures {
   ) {
     if records.count > 0, withoutRecords == nil { withoutRecords = sent }
     sent.record(messages: messages, bytes: bytes, now: now)
+    // Changing a `@Rare` property in place allocates, even if it is nil.
+    guard withoutRecords != nil else { return }
     withoutRecords?.record(messages: messages - records.count, bytes: bytes - records.bytes, now: now)
   }
 }

@@ -1,6 +1,7 @@
 import BookieWire
 import Bytes
 import EventLoops
+import Queues
 import Telemetry
 import Transport
 
@@ -32,6 +33,8 @@ final class BookieConnection: @unchecked Sendable {
   private var table = BookieRequestTable()
   private var outbox: [BookieRequest] = []
   private var runs: [AddRun] = []
+  /// The runs that a local bookie is being handed. Empty otherwise, and kept for its memory.
+  private var submitted: [AddRun] = []
   private var refused: [BookieRequestTable.Waiter] = []
   private var isFlushScheduled = false
   private var isTimerScheduled = false
@@ -186,9 +189,10 @@ final class BookieConnection: @unchecked Sendable {
     case .backingOff, .shutDown: failAll()
     case .connecting, .negotiating: break
     case .local(let connection):
-      let (adds, others) = (runs, outbox)
-      (runs, outbox) = ([], [])
-      if !adds.isEmpty { connection.submit(runs: adds) }
+      let others: [BookieRequest] = exchange(&outbox, with: [])
+      swap(&runs, &submitted)
+      if !submitted.isEmpty { connection.submit(runs: submitted) }
+      submitted.removeAllForReuse()
       if !others.isEmpty { connection.submit(others) }
     case .network(let socket, let hasRequestIDs):
       send(on: socket, hasRequestIDs: hasRequestIDs)

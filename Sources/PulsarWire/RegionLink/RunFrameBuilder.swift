@@ -18,6 +18,8 @@ package struct RunFrameBuilder {
   /// Larger payloads are not copied, and have a frame of their own.
   package static let copyLimit: Int = 8 * 1024
   static let maximumRunBytes: Int = 256 << 10
+  /// Room for the usual command of a frame.
+  private static let commandBytes: Int = 256
 
   private let producerID: UInt64
   private let runLimit: Int
@@ -57,6 +59,9 @@ package struct RunFrameBuilder {
     transaction: TransactionID? = nil
   ) -> Bool {
     let isSmall: Bool = parts.payload.readableBytes <= Self.copyLimit
+    if frames.capacity == 0 {
+      frames = ByteBuffer(capacity: Self.commandBytes + (isSmall ? parts.readableBytes : parts.header.readableBytes))
+    }
     if isSmall, transaction == nil, let origin, continuesRun(origin), fits(parts.readableBytes) {
       writeRecord(size: parts.readableBytes, entryID: origin.entryID, storedAtMs: origin.storedAtMs)
     } else {

@@ -225,7 +225,12 @@ package struct InboundStreams: Sendable {
 
   // MARK: Statistics
 
-  func stored(_ sum: PublishCounters, from region: String) { topic.inboundState.regions[region]?.counters.add(sum) }
+  func stored(_ sum: PublishCounters, from region: String) {
+    // Changing the value in place would allocate the frames of the dictionary's accessors.
+    guard var inbound: InboundReplication = topic.inboundState.regions[region] else { return }
+    inbound.counters.add(sum)
+    topic.inboundState.regions.updateValue(inbound, forKey: region)
+  }
 
   /// Takes back stored entries that are not messages.
   func omit(_ sum: PublishCounters, from region: String) {
