@@ -150,7 +150,7 @@ final class TLSEngine {
 
   private func decrypt(into plaintext: inout ByteBuffer, _ outcome: inout Outcome) {
     while true {
-      let wanted = max(Int(SSL_pending(ssl)), min(Self.recordLength, io.pointee.input_length), 512)
+      let wanted = max(Int(SSL_pending(ssl)), min(Self.recordLength, io.pointee.input_length), 1)
       var result: Int32 = 0
       ERR_clear_error()
       plaintext.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) { room in
@@ -158,7 +158,11 @@ final class TLSEngine {
         result = SSL_read_ex(ssl, room.baseAddress, room.count, &count)
         return result == 1 ? count : 0
       }
-      if result == 1 { continue }
+      if result == 1 {
+        // A read that can find nothing would still make OpenSSL allocate its record buffer.
+        guard io.pointee.input_length > 0 || SSL_has_pending(ssl) == 1 else { return }
+        continue
+      }
       switch SSL_get_error(ssl, result) {
       case SSL_ERROR_WANT_READ, SSL_ERROR_WANT_WRITE: break
       case SSL_ERROR_ZERO_RETURN: outcome.receivedCloseNotify = true
