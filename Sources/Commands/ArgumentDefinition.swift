@@ -148,7 +148,7 @@ struct ValueShape<Value>: @unchecked Sendable {
     cell: ArgumentCell<Value>
   ) -> ArgumentDefinition {
     let help = help ?? ArgumentHelp()
-    let (take, reader) = (take, element as? any InputArgument.Type)
+    let (take, element) = (take, element)
     var definition = ArgumentDefinition(
       kind: kind, names: names, help: help, valueName: "", values: values, defaultText: defaultText,
       isOptional: isOptional, isRepeating: isRepeating, section: section
@@ -156,7 +156,8 @@ struct ValueShape<Value>: @unchecked Sendable {
       guard case .text(let word) = given else { return false }
       return take(word, cell)
     }
-    if let reader { definition.problem = { reader.problem(with: $0) } }
+    // The cast searches all conformances of the program, so it waits for an invalid value.
+    definition.problem = { (element as? any InputArgument.Type)?.problem(with: $0) }
     definition.valueName = help.valueName ?? definition.preferredName?.word ?? ArgumentName.words(of: property)
     return definition
   }

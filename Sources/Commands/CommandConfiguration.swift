@@ -14,7 +14,7 @@ public struct CommandConfiguration: Sendable {
   public var subcommands: [Verb] { groups.flatMap(\.verbs) }
   /// The same commands under their headings. Those without a group come last.
   var groups: [CommandGroup] {
-    grouped() + [CommandGroup(heading: "SUBCOMMANDS", verbs: types.map { Verb($0) } + listed())]
+    grouped() + [CommandGroup(heading: "SUBCOMMANDS", types: types, listed: listed)]
   }
   private let grouped: @Sendable () -> [CommandGroup]
   private let types: [any ParsableCommand.Type]
@@ -42,5 +42,13 @@ public struct CommandConfiguration: Sendable {
     grouped = groups
     self.aliases = aliases
     self.keywords = keywords
+  }
+
+  /// The subcommand with this name or alias. Those of tables are made only if no other one matches.
+  func subcommand(_ word: String) -> Verb? {
+    func matches(_ verb: Verb) -> Bool { verb.name == word || verb.configuration.aliases.contains(word) }
+    let all: [CommandGroup] = groups
+    let ordinary: [Verb] = all.flatMap { $0.types }.map { Verb($0) }
+    return ordinary.first(where: matches) ?? all.flatMap { $0.listed() }.first(where: matches)
   }
 }

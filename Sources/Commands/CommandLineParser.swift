@@ -15,7 +15,7 @@ struct CommandLineParser {
       words.removeFirst()
       try showHelp(Array(words))
     }
-    while let word = words.first, let command = Self.subcommand(word, of: path[path.count - 1]) {
+    while let word = words.first, let command = path[path.count - 1].configuration.subcommand(word) {
       path.append(command)
       words.removeFirst()
     }
@@ -27,10 +27,6 @@ struct CommandLineParser {
       guard word.hasPrefix("-") else { throw failure(.parsing(.unexpected([word]))) }
     }
     return try fill(command, Array(words))
-  }
-
-  private static func subcommand(_ word: String, of command: Verb) -> Verb? {
-    command.configuration.subcommands.first { $0.name == word || $0.configuration.aliases.contains(word) }
   }
 
   private func failure(_ reason: CommandLineError.Reason) -> CommandLineError {
@@ -46,7 +42,7 @@ struct CommandLineParser {
       throw failure(.parsing(.unknown(option)))
     }
     for word in words {
-      guard let command = Self.subcommand(word, of: path[path.count - 1]) else { break }
+      guard let command = path[path.count - 1].configuration.subcommand(word) else { break }
       path.append(command)
     }
     throw failure(.help)

@@ -14,6 +14,7 @@ extension StringProtocol {
   }
 
   private static func wrap(_ line: SubSequence, _ room: Int, isLast: Bool) -> [String] {
+    guard line.count >= room else { return [String(line)] }
     var lines: [String] = []
     var current = ""
     var rest = line[...]

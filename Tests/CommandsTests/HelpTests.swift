@@ -76,6 +76,20 @@ import Testing
     #expect(try Grouped.parseAsRoot(["copy", "a"]) is Tool.Copy)
   }
 
+  @Test func findsAnOrdinarySubcommandWithoutMakingListedOnes() throws {
+    struct Grouped: ParsableCommand {
+      static let configuration = CommandConfiguration(
+        commandName: "tool",
+        groups: [CommandGroup("Table", [], listed: Grouped.table()), CommandGroup("File", [Tool.Copy.self])])
+
+      static func table() -> [Verb] {
+        Issue.record("the table was read")
+        return []
+      }
+    }
+    #expect(try Grouped.parseAsRoot(["copy", "a"]) is Tool.Copy)
+  }
+
   @Test func usageFollowsAnError() throws {
     let error = #expect(throws: CommandLineError.self) { _ = try Tool.parseAsRoot(["remotes", "add"]) }
     #expect(
