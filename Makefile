@@ -110,6 +110,9 @@ bench: build ## Count allocations, retains, copies, system calls and instruction
 	@scripts/setup.sh valgrind
 	@Benchmarks/counts.py $(MERIDIAN) $(COUNTS)
 	@Benchmarks/fixed_costs.py $(MERIDIAN)
+	@scripts/setup.sh strace
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/syncs.py $(MERIDIAN)
 
 scorecard: build ## Measure the in-memory figures of docs/performance.md (seven minutes, on a quiet machine)
 	@scripts/venv.sh

@@ -12,6 +12,8 @@ extension Connection {
     public var largestRead = 256 << 10
     /// Reads in one turn of the loop; then others have theirs.
     public var readsPerTurn = 16
+    /// Called after two reads in one turn. If it returns true, the turn ends there.
+    public var hasCompetition: (@Sendable () -> Bool)?
     /// More waiting bytes than this make the connection unwritable.
     public var highWriteMark = 1 << 20
     /// Fewer waiting bytes than this make it writable again.
@@ -37,6 +39,8 @@ extension Connection {
 
     /// The defaults.
     public init() {}
+
+    func allowsRead(after reads: Int) -> Bool { reads < readsPerTurn && (reads != 2 || hasCompetition?() != true) }
   }
 
   /// Whether the system can send again what was lost after a pause of a second at most: see ``Options/longestRetransmission``.

@@ -170,7 +170,7 @@ public final class Connection: @unchecked Sendable {
     var wasReceived = false
     var room = ByteBuffer()
     while mayRead, mayHandshake() {
-      guard reads < options.readsPerTurn else {
+      guard options.allowsRead(after: reads) else {
         readLater()
         break
       }

@@ -10,12 +10,15 @@ struct StorageScheduleTests {
     var now = NIODeadline.uptimeNanoseconds(1_000_000_000)
     var served: [String: Int] = [:]
     var latencies: [TimeAmount] = []
+    /// Whether the schedule is told of the flood, as in a standalone region.
+    var seesAllLoad = false
     private var freeAt = NIODeadline.distantPast
     private var places: [Int: String] = [:]
     private var flights: [(ticket: Int, owner: String, start: NIODeadline, end: NIODeadline)] = []
     private static let cost = 256_000
 
     mutating func flood(as owner: String) {
+      if seesAllLoad { schedule.note(.publish(namespace: 1, isHeavy: true), now: now) }
       places[schedule.wait(cost: Self.cost, for: SlotOwner(path: owner), now: now)] = owner
     }
 
@@ -47,6 +50,33 @@ struct StorageScheduleTests {
     for seconds: Int64 in [14, 8] { model.run(seconds: seconds, megabytesPerSecond: rate, sync: .milliseconds(syncMs)) }
     #expect(model.served["a", default: 0] > Int(rate) * 8 * 850_000)
     #expect(model.latencies.max() ?? .zero < .milliseconds(25 + 3 * syncMs + 1500 / rate))
+  }
+
+  @Test(arguments: [(10, 900_000...1_500_000), (200, 5_000_000...8_000_000)] as [(Int64, ClosedRange<Int>)])
+  func aLonePublisherGetsALargerWindowUntilAnotherComes(rate: Int64, sizes: ClosedRange<Int>) {
+    var model = Model()
+    model.seesAllLoad = true
+    model.flood(as: "a/x")
+    for seconds: Int64 in [6, 4] { model.run(seconds: seconds, megabytesPerSecond: rate, sync: .milliseconds(1)) }
+    let size = model.schedule.window.size
+    #expect(sizes.contains(size))
+    #expect(model.latencies.max() ?? .zero < model.schedule.stallTime)
+    model.schedule.note(.publish(namespace: 2, isHeavy: false), now: model.now)
+    #expect(model.schedule.window.size < size / 2)
+  }
+
+  @Test(arguments: [StorageContention.Use.publish(namespace: 2, isHeavy: false), .other])
+  func oneUsePerSecondIsCompetition(use: StorageContention.Use) {
+    var contention = StorageContention()
+    var alone: [Int64] = []
+    for second: Int64 in 0..<20 {
+      let now = NIODeadline.uptimeNanoseconds(1) + .seconds(second)
+      if second < 12 || second > 15 { contention.note(.publish(namespace: 1, isHeavy: second > 0), now: now) }
+      if (3...12).contains(second) { contention.note(use, now: now) }
+      if contention.hasLonePublisher(at: now + .milliseconds(999)) { alone.append(second) }
+    }
+    #expect(alone == [1, 2, 17, 18, 19])
+    #expect(!contention.hasLonePublisher(at: .uptimeNanoseconds(1) + .seconds(24)))
   }
 
   @Test func tenantsShareEquallyWhateverTheyOpen() {

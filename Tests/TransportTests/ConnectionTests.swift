@@ -44,6 +44,13 @@ private struct Line {
 }
 
 @Suite(.oneCore) struct ConnectionTests {
+  @Test(arguments: [true, false]) func competitionEndsATurnAfterTwoReads(competes: Bool) {
+    var options = Connection.Options()
+    options.hasCompetition = { competes }
+    let reads: Int? = (0...20).first { !options.allowsRead(after: $0) }
+    #expect(reads == (competes ? 2 : 16))
+  }
+
   @Test func bytesArriveWholeAndInOrder() async throws {
     let source = oddBytes()
     let line = try await Line.open(server: Recorder(expecting: source))

@@ -1,6 +1,7 @@
 import Catalog
 import EventLoops
 import Inputs
+import TopicLog
 import Topics
 import Transport
 
@@ -99,7 +100,7 @@ public final class BrokerPorts: Sendable {
   {
     var options = Connection.Options()
     // A flooding socket must leave its loop to replication and other clients.
-    options.readsPerTurn = 2
+    options.hasCompetition = { [storage = context.loader.storage] in !storage.hasLonePublisher }
     options.arrivals = context.configuration.arrivals
     let tls = isTLS ? try tlsContext() : nil
     do {

@@ -289,6 +289,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   /// Sends the batch, and releases the rest of the reservation.
   func flush(now: NIODeadline) {
     share.sent(batch.bytes, now: now)
+    if batch.bytes > 0 { topic.log.storage?.queue.noteOutgoingReplication(now: now) }
     chargeRates()
     writer.flush()
   }

@@ -234,6 +234,7 @@ struct BrokerRole: Sendable {
     broker.brokerServicePort = configuration.brokerServicePort
     broker.brokerServicePortTLS = configuration.brokerServicePortTls
     broker.tls = tls
+    broker.hasOwnBookies = configuration.metadataStoreUrl == nil
     broker.webServiceURL = configuration.addresses.serviceUrl ?? ""
     broker.webServiceURLTLS = configuration.addresses.serviceUrlTls ?? ""
     broker.defaultNumPartitions = configuration.createsPartitionedTopics ? configuration.defaultNumPartitions : 0

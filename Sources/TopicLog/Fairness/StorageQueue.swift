@@ -56,6 +56,11 @@ package final class StorageQueue: Sendable {
       return queue.update { state, now in
         let isSparse: Bool = costInFlight[work.rawValue] + cost <= StorageQueue.sparseCost
         var id: StorageSchedule.Ticket? = state.schedule.enter(cost: cost, isSparse: isSparse, now: now)
+        if queue.seesAllLoad {
+          let namespace: Int = Int(bitPattern: ObjectIdentifier(self))
+          let isHeavy: Bool = !isSparse || id == nil
+          state.schedule.note(work == .publish ? .publish(namespace: namespace, isHeavy: isHeavy) : .other, now: now)
+        }
         if id == nil, !work.isWrite, state.guaranteedReads.busyUntil(now: now) == nil {
           state.guaranteedReads.charge(bytes, now: now)
           id = state.schedule.charge(cost: cost, now: now)
@@ -118,11 +123,14 @@ package final class StorageQueue: Sendable {
 
   /// The memory of entries that were read for consumers, until their sockets have taken them.
   package let readMemory: MemoryBudget
+  private let seesAllLoad: Bool
   private let state: NIOLockedValueBox<State>
 
   /// - Parameter guaranteedReadRate: the bytes per second that are read without waiting; 0 for all.
-  package init(maximumWindow: Int, guaranteedReadRate: Int, readMemory: MemoryBudget) {
+  /// - Parameter seesAllLoad: whether no other broker uses the bookies. Otherwise, no publisher counts as alone.
+  package init(maximumWindow: Int, guaranteedReadRate: Int, readMemory: MemoryBudget, seesAllLoad: Bool) {
     self.readMemory = readMemory
+    self.seesAllLoad = seesAllLoad
     state = NIOLockedValueBox(
       State(
         schedule: StorageSchedule(maximum: maximumWindow),
@@ -131,9 +139,16 @@ package final class StorageQueue: Sendable {
 
   package var windowBytes: Int { state.withLockedValue { $0.schedule.window.size } }
   package var stallTime: TimeAmount { state.withLockedValue { $0.schedule.stallTime } }
+  /// Whether one namespace publishes heavily, and nothing competes with it.
+  package var hasLonePublisher: Bool { state.withLockedValue { $0.schedule.contention.hasLonePublisher(at: .now()) } }
   /// The cost of all requests that wait or have not finished, including stalled ones.
   package var openCost: Int {
     state.withLockedValue { $0.shares.values.reduce(0) { $0 + ($1.share?.costInFlight.wrappedSum() ?? 0) } }
+  }
+
+  /// Entries were sent to another region. That competes with publishing even if they came from the cache.
+  package func noteOutgoingReplication(now: NIODeadline) {
+    if seesAllLoad { state.withLockedValue { $0.schedule.note(.other, now: now) } }
   }
 
   package func share(of namespace: String) -> Share {

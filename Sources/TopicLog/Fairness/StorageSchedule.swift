@@ -19,6 +19,7 @@ struct StorageSchedule: Sendable {
   }
 
   private(set) var window: StorageWindow
+  private(set) var contention: StorageContention = StorageContention()
   private(set) var costInFlight: Int = 0
   private var unqueuedCost: Int = 0
   private var slots: FairSlots = FairSlots(FairSlots.Limits(total: 1))
@@ -33,6 +34,11 @@ struct StorageSchedule: Sendable {
   var hasWaiters: Bool { !waitingCosts.isEmpty }
   /// After this time, a request is stuck on a bookie or the metadata store, and must not block the others.
   var stallTime: TimeAmount { max(.milliseconds(250), window.target * 4) }
+
+  mutating func note(_ use: StorageContention.Use, now: NIODeadline) {
+    contention.note(use, now: now)
+    window.hasLonePublisher = contention.hasLonePublisher(at: now)
+  }
 
   /// Nil if the request must wait.
   /// - Parameter isSparse: whether its owner has so little in flight that it may pass those who wait.

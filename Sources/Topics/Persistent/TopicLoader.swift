@@ -53,7 +53,7 @@ package struct TopicLoader: Sendable {
       maximumWindow: configuration.maxMessagePublishBufferSize > 0
         ? configuration.maxMessagePublishBufferSize / 4 : 64 << 20,
       guaranteedReadRate: ledgers.configuration.minimumBackgroundBytesPerSecond,
-      readMemory: MemoryBudget(limit: configuration.maxReadsInFlightSize))
+      readMemory: MemoryBudget(limit: configuration.maxReadsInFlightSize), seesAllLoad: configuration.hasOwnBookies)
     services = TopicServices(
       configuration: configuration, metadata: metadata, policies: policies, schemas: schemas, logger: logger)
     self.ledgers = ledgers

@@ -11,6 +11,8 @@ public struct BrokerConfiguration: Sendable {
   public var clusterName: String
   /// Whether this broker is a witness: it votes in automatic failovers, and has no bookies, namespaces or clients.
   package var isWitness: Bool = false
+  /// Whether no other broker uses this broker's bookies.
+  package var hasOwnBookies: Bool = false
   /// Which life of the region this is: a region rebuilt from nothing under the same name has another one.
   public var incarnation: UInt64 = 1
   /// The address to listen on (`bindAddress`).

@@ -190,6 +190,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       var broker = BrokerConfiguration(clusterName: region.name)
       broker.advertisedAddress = name
       broker.isWitness = region.isWitness
+      broker.hasOwnBookies = region.shape.brokers == 1
       broker.brokerServicePortTLS = 6651
       broker.tls = try Certificates.of(region.name)
       broker.tls?.clientAuth = .required
