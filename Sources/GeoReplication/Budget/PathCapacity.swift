@@ -60,6 +60,9 @@ struct PathCapacity: Sendable {
     Int(Double(max(estimates.0, estimates.1)) * Double(roundTrip.nanoseconds) / Double(horizon.nanoseconds))
   }
 
+  /// The bytes that the path has carried in `time`, however long ago.
+  func rememberedBytes(in time: TimeAmount) -> Int { memory.bytes(in: time) }
+
   /// Takes the round trip of the heartbeats. While they queue behind entries, a longer one says nothing about the path.
   mutating func observe(roundTrip measured: TimeAmount, inFlight: Int) {
     guard measured > .zero, inFlight < idleBytes || roundTrip == .zero || measured < roundTrip else { return }

@@ -7,7 +7,8 @@ import EventLoops
 ///
 /// Latency also comes from slow disks and from other traffic, where sending less would only cost throughput. Every few seconds,
 /// a probe empties the queue to measure that part. Probes follow the wall clock, so that the brokers that share a path probe
-/// together and do not mistake each other's queues for a slow disk.
+/// together and do not mistake each other's queues for a slow disk. An early probe comes before the size falls below its initial
+/// value. It does see their queues, so it can only keep the size at that value until the next regular probe.
 ///
 /// It applies to backlogs that compete with other traffic. Their streams then wait for the budget alone, not for a
 /// writable socket.
@@ -24,6 +25,12 @@ struct ShortQueueWindow: Sendable {
     var mostHeld: Int = 0
     var wasFull: Bool = false
     var wasExceeded: Bool = false
+  }
+
+  private struct Probe: Sendable {
+    let sizeBefore: Int
+    let isEarly: Bool
+    var isRepeated: Bool = false
   }
 
   private static let usualMinimum: Int = 64 << 10
@@ -45,7 +52,11 @@ struct ShortQueueWindow: Sendable {
   private var interval: Int64 = 0
   private var largestSinceProbe: Int = initial
   /// Set while a probe is in progress.
-  private var sizeBeforeProbe: Int?
+  private var probe: Probe?
+  /// When the last regular probe began.
+  private var probedAt: NIODeadline = .distantPast
+  /// Whether an early probe has shown that sending less does not remove the delay.
+  private var keepsInitial: Bool = false
 
   init(target: TimeAmount) { self.target = Double(max(1, target.nanoseconds)) }
 
@@ -77,9 +88,13 @@ struct ShortQueueWindow: Sendable {
     round.mostHeld = max(round.mostHeld, held)
     guard Double((sentAt - round.settledAt).nanoseconds) >= max(target, fixedDelay) else { return }
     // Other brokers notice that a probe is due at their next receipt, and then their queues have to drain too.
-    if sizeBeforeProbe != nil, Double((sentAt - round.changedAt).nanoseconds) < 2 * min(last.delay, 1e9) { return }
+    if probe != nil, Double((sentAt - round.changedAt).nanoseconds) < 2 * min(last.delay, 1e9) { return }
     size = min(size, path.size)
-    resize(roundTrip: Double(path.roundTrip.nanoseconds))
+    if let probe = probe.take() {
+      finish(probe, roundTrip: Double(path.roundTrip.nanoseconds))
+    } else {
+      resize(path: path, now: now)
+    }
     if round.wasExceeded { size = max(size, path.bandwidthDelayProduct) }
     round = Round(changedAt: now)
   }
@@ -90,34 +105,56 @@ struct ShortQueueWindow: Sendable {
   private mutating func probeIfDue(roundTrip: Double, now: NIODeadline) {
     let current: Int64 = (Int64(now.uptimeNanoseconds / 1_000_000) + wallClockOffsetMs) / Self.probeIntervalMs
     guard current != interval else { return }
-    interval = current
-    guard last.wasFull, sizeBeforeProbe == nil, last.delay > target / 4 else { return }
-    sizeBeforeProbe = size
-    scale(by: max(0.125, (roundTrip - target / 4) / (roundTrip + last.delay)))
+    (interval, keepsInitial) = (current, false)
+    guard last.wasFull, probe?.isEarly != false, last.delay > target / 4 else { return }
+    if let early = probe { size = early.sizeBefore }
+    probedAt = now
+    startProbe(isEarly: false, roundTrip: roundTrip)
     round = Round(changedAt: now)
   }
 
-  private mutating func resize(roundTrip: Double) {
-    let latency: Double = round.latencyTimesBytes / round.bytes
-    let delay: Double = max(0, latency - roundTrip)
-    if let before = sizeBeforeProbe {
-      // The minimum leaves out what remains of the queue. A slow disk varies so much that only the mean describes it.
-      let least: Double = max(0, round.shortest - roundTrip)
-      let measured: Double = least > target / 2 ? delay : least
-      // If the fixed delay has risen, the reductions since the last probe were needless.
-      size = measured > max(fixedDelay + allowed / 4, last.delay / 3) ? max(before, largestSinceProbe) : before
-      (fixedDelay, lastIncrease) = (measured, lastIncrease / 4)
-      scale(by: (roundTrip + 1.5 * fixedDelay + target / 4) / (roundTrip + max(1, last.delay)))
-      (sizeBeforeProbe, largestSinceProbe) = (nil, size)
+  private mutating func startProbe(isEarly: Bool, roundTrip: Double) {
+    probe = Probe(sizeBefore: size, isEarly: isEarly)
+    scale(by: max(0.125, (roundTrip - target / 4) / (roundTrip + last.delay)))
+  }
+
+  private mutating func finish(_ probe: Probe, roundTrip: Double) {
+    let mean: Double = max(0, round.latencyTimesBytes / round.bytes - roundTrip)
+    let least: Double = max(0, round.shortest - roundTrip)
+    // The minimum leaves out what remains of the queue. A slow disk or a busy CPU varies so much that only the mean describes it.
+    let varies: Bool = least <= target / 2 && mean > max(target / 2, roundTrip / 3)
+    // The remains of a queue look the same, unless the delay has risen. They are gone in a second round.
+    if varies, mean <= last.delay, !probe.isRepeated {
+      self.probe = Probe(sizeBefore: probe.sizeBefore, isEarly: probe.isEarly, isRepeated: true)
       return
     }
+    let measured: Double = least > target / 2 || varies ? mean : least
+    size = probe.sizeBefore
+    if probe.isEarly {
+      keepsInitial = measured > max(target, last.delay) / 2
+      if keepsInitial { return size = Self.initial }
+      return scale(by: (roundTrip + fixedDelay + allowed / 2) / (roundTrip + last.delay))
+    }
+    // If the fixed delay has risen, the reductions since the last probe were needless.
+    if measured > max(fixedDelay + allowed / 4, last.delay / 3) { size = max(size, largestSinceProbe) }
+    (fixedDelay, lastIncrease) = (measured, lastIncrease / 4)
+    scale(by: (roundTrip + 1.5 * fixedDelay + target / 4) / (roundTrip + max(1, last.delay)))
+    largestSinceProbe = size
+  }
+
+  private mutating func resize(path: PathCapacity, now: NIODeadline) {
+    let roundTrip: Double = Double(path.roundTrip.nanoseconds)
+    let latency: Double = round.latencyTimesBytes / round.bytes
+    let delay: Double = max(0, latency - roundTrip)
     let previousDelay: Double = last.delay
     last = (delay, round.wasFull)
     largestSinceProbe = round.wasFull ? max(largestSinceProbe, size) : size
     let isIdle: Bool = !round.wasFull && round.mostHeld < minimum
     if isIdle || delay < fixedDelay { fixedDelay += (delay - fixedDelay) / (isIdle ? 2 : 8) }
     let queueing: Double = max(0, delay - fixedDelay)
-    guard queueing > allowed else { return grow(headroom: max(allowed - queueing, allowed / 4), latency: latency) }
+    guard queueing > allowed else {
+      return grow(headroom: max(allowed - queueing, allowed / 4), latency: latency, path: path)
+    }
     // On a long path, the burst of an increase causes a queue that is gone after one round trip.
     let mayPass: Bool = round.wasFull && lastIncrease > 0 && queueing < roundTrip / 3
     lastIncrease = 0
@@ -126,8 +163,12 @@ struct ShortQueueWindow: Sendable {
     if round.wasFull {
       // If reductions do not help, more of them would only stall the backlogs until the next probe.
       let floor: Int = delay > previousDelay * 0.75 ? min(size, largestSinceProbe / 4) : 0
-      scale(by: factor)
-      size = max(size, floor)
+      let reduced: Int = max(minimum, floor, Int(Double(size) * factor))
+      guard size >= Self.initial, reduced < Self.initial else { return size = reduced }
+      if keepsInitial { return size = Self.initial }
+      // Regular probes explain all but a sudden large delay. A backlog that exceeded the window explains any.
+      let isExplained: Bool = queueing < 1.5 * allowed && now < probedAt + .milliseconds(Self.probeIntervalMs + 1000)
+      if isExplained || round.wasExceeded { size = reduced } else { startProbe(isEarly: true, roundTrip: roundTrip) }
       return
     }
     size = max(Int(Double(round.mostHeld) * factor), min(size, Self.initial))
@@ -135,10 +176,12 @@ struct ShortQueueWindow: Sendable {
 
   private mutating func scale(by factor: Double) { size = max(minimum, Int(Double(size) * min(1, factor))) }
 
-  private mutating func grow(headroom: Double, latency: Double) {
+  private mutating func grow(headroom: Double, latency: Double, path: PathCapacity) {
     guard round.wasFull else {
-      // An unused window shrinks, because a new backlog would send all of it in one burst.
-      size = max(round.mostHeld + Self.initial, size - size / 8)
+      // An unused window shrinks, because a new backlog would send all of it in one burst. It keeps what the path is known to
+      // carry within the target.
+      let burst: Int = max(Self.initial, path.rememberedBytes(in: .nanoseconds(Int64(target))))
+      size = max(round.mostHeld + burst, size - size / 8)
       lastIncrease = Double(Self.initial)
       return
     }

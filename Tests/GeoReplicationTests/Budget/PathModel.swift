@@ -23,7 +23,12 @@ struct PathModel {
   var streams: [Stream] = []
   var compression: Double = 1
   var syncMs: ClosedRange<Int> = 2...4
+  /// Added to every receipt.
+  var storageDelayMs: Int = 0
   private(set) var budgets: [BudgetState]
+  /// The longest time for which the first broker's budget has stayed below 512 KiB.
+  private(set) var longestSmallWindowMs: Int = 0
+  private var smallWindowMs: Int = 0
   private let bytesPerMs: Double
   private let roundTripMs: Int
   private var indices: [[Int]]
@@ -70,6 +75,8 @@ struct PathModel {
 
   private mutating func step() {
     time += 1
+    smallWindowMs = budgets[0].size < 512 << 10 ? smallWindowMs + 1 : 0
+    longestSmallWindowMs = max(longestSmallWindowMs, smallWindowMs)
     let finished = reads
     reads = []
     for read in finished { send(read.bytes, of: read.stream) }
@@ -104,7 +111,7 @@ struct PathModel {
       sync.start = max(arrival, sync.end)
       sync.end = sync.start + syncMs.lowerBound + Int(random >> 33) % syncMs.count
     }
-    flights.append((index, bytes, now, sync.end + roundTripMs))
+    flights.append((index, bytes, now, sync.end + storageDelayMs + roundTripMs))
     pump(index)
   }
 

@@ -46,6 +46,34 @@ import Testing
     #expect(path.run(seconds: 5).lag <= 100)
   }
 
+  /// The phases differ in the time until the next regular probe.
+  @Test(arguments: [2, 75], [1, 3, 5])
+  func aStorageDelayDoesNotCollapseTheWindow(roundTripMs: Int, phase: Int) {
+    var path = PathModel(megabits: 1_000_000, roundTripMs: roundTripMs)
+    path.add(message: 200)
+    path.run(seconds: phase)
+    path.storageDelayMs = 100
+    path.add(4)
+    path.run(seconds: 6)
+    #expect(path.longestSmallWindowMs < 1000)
+  }
+
+  @Test func aDrainKeepsMostOfItsRateWhileSyncsVary() {
+    var path = PathModel(megabits: 400, roundTripMs: 75)
+    path.syncMs = 2...60
+    path = draining(path)
+    #expect(path.run(seconds: 20).use > 0.7)
+  }
+
+  @Test func aDrainStartsFromTheRememberedCapacity() {
+    var path = draining(PathModel(megabits: 1000, roundTripMs: 75))
+    for index in 1...4 { path.streams[index].backlog = 0 }
+    path.run(seconds: 20)
+    path.add(4)
+    let result = path.run(seconds: 1)
+    #expect(result.lag <= 100 && result.use > 0.75)
+  }
+
   @Test func theWindowFollowsTheCompressionRatio() {
     var path = draining(PathModel(megabits: 100, roundTripMs: 75))
     for ratio in [5.0, 1] {
