@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build quick-build demo test test-all test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills drill-procedures order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-failover bench-audit bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build quick-build demo test test-all test-unit test-interop test-tsan test-compose chart-files test-chart test-kubernetes fuzz simulate replay mutants faults soak drills drill-procedures order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-overload bench-memory bench-failover bench-audit bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-backup bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -137,6 +137,10 @@ bench-quorum: build ## Measure receipt latency and throughput with a replication
 bench-overload: build ## Measure CPU and memory with TLS and authentication, up to a flood with 1,000 stalled consumers
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/overload.py
+
+bench-memory: build ## Measure peak memory and another tenant's delay beside slow clients with 4 MB messages (MEMORY=--help lists the options)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/memory.py $(MEMORY)
 
 bench-failover: build ## Measure how long Java and Python clients pause in an automatic failover (FAILOVER=--help lists the options)
 	@scripts/venv.sh

@@ -50,6 +50,8 @@ public struct ByteBuffer: @unchecked Sendable {
   @inlinable public var capacity: Int { Int(size) }
   /// The memory that it keeps alive. For a slice, that is all of the buffer that it was cut from.
   public var storageCapacity: Int { storage?.byteCapacity ?? 0 }
+  /// Whether it uses so much of that memory that a copy would save little.
+  package var fillsStorage: Bool { readableBytes >= storageCapacity / 3 }
 
   /// Moves the place to read from; it must be at most ``writerIndex``.
   @inlinable

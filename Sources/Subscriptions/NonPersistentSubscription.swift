@@ -45,7 +45,8 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
 
   /// Hands a group of entries to consumers, one call of each sink. Entries that nobody can take are dropped.
   /// - Parameter entries: as stored entries are, with or without broker metadata.
-  package func publish(_ entries: LogEntries) {
+  /// - Parameter large: the only entry, if subscriptions share it.
+  package func publish(_ entries: LogEntries, sharing large: SharedEntry? = nil) {
     eventLoop.assertInEventLoop()
     for consumer in consumers {
       let isWritable = consumer.sink.isWritable
@@ -58,7 +59,7 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
     let now = NIODeadline.now()
     // Only an exclusive consumer has one.
     let filter: KeyHashFilter? = consumers.first?.options.keyFilter
-    for index in entries.indices { offer(index, of: entries, filter, now: now) }
+    for index in entries.indices { offer(index, of: entries, large, filter, now: now) }
     let nowMs = wallClockMs()
     for consumer in consumers where !consumer.outgoing.isEmpty {
       let batch = consumer.outgoing
@@ -71,7 +72,9 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
     }
   }
 
-  private func offer(_ index: Int, of entries: LogEntries, _ filter: KeyHashFilter?, now: NIODeadline) {
+  private func offer(
+    _ index: Int, of entries: LogEntries, _ large: SharedEntry?, _ filter: KeyHashFilter?, now: NIODeadline
+  ) {
     let facts = EntryFacts(index, of: entries, needsKey: type == .keyShared || filter != nil)
     guard !facts.isMarker, filter?.contains(facts.keyHash) != false else { return }
     let decision: DispatchDecision
@@ -85,6 +88,7 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
       dropped.record(messages: facts.messages, bytes: entries.size(at: index), now: now)
       return
     }
+    if let large { return consumer.outgoing.append(large, facts, messages: facts.messages) }
     consumer.outgoing.append(index, of: entries, facts, messages: facts.messages)
   }
 

@@ -13,7 +13,9 @@ extension Subscription {
       needsAnotherRound = true
       return
     }
-    guard state == .open, !consumers.isEmpty, limitTimer == nil, transactions?.holdsDispatch != true else { return }
+    guard state == .open, !consumers.isEmpty, limitTimer == nil, !awaitsTurn, transactions?.holdsDispatch != true else {
+      return
+    }
     isDispatching = true
     needsAnotherRound = false
     askSinks()
@@ -48,14 +50,23 @@ extension Subscription {
 
   /// Goes on when the dispatch rates allow it.
   private func waitForLimits() {
-    let wait = limits.wait(now: .now())
-    guard wait > .zero else { return scheduleRound() }
-    limitTimer = eventLoop.scheduleTask(in: wait) { [weak self] in
-      guard let self else { return }
-      limitTimer = nil
-      // Another subscription of the topic may have used up what there was.
-      if limits.isOverdrawn, limits.wait(now: .now()) > .zero { waitForLimits() } else { dispatch() }
+    let wait: TimeAmount = limits.ownWait(now: .now())
+    guard wait == .zero else {
+      limitTimer = eventLoop.scheduleTask(in: wait) { [weak self] in
+        self?.limitTimer = nil
+        self?.waitForLimits()
+      }
+      return
     }
+    guard limits.mustWaitForTopic(now: .now()) else { return scheduleRound() }
+    awaitsTurn = true
+    limits.topic?.enqueue(self)
+  }
+
+  /// The topic's rate allows it to deliver.
+  func takeTurn() {
+    awaitsTurn = false
+    dispatch()
   }
 
   /// The dispatch rates are others than before.
@@ -197,6 +208,10 @@ extension Subscription {
         transactions?.deliverable(index, of: entries, messages: offer.facts.messages)
         ?? cursor.remainingBatchBits(position)
     }
+    // An entry of a compacted view is not the log's entry of that position.
+    if entries.size(at: index) >= SharedEntry.smallest, compacted == nil, let large = log.share(entries[index]) {
+      return consumer.outgoing.append(large, offer.facts, messages: offer.messages, redeliveryCount: redeliveryCount)
+    }
     consumer.outgoing.append(
       index, of: entries, offer.facts, messages: offer.messages, redeliveryCount: redeliveryCount)
   }
@@ -288,7 +303,8 @@ extension Subscription {
     eventLoop.scheduleTask(in: .seconds(1)) { [weak self, before = readAhead.frontier] in
       guard let self else { return }
       isReadAheadWatched = false
-      if !readAhead.isEmpty, !readAhead.isReading, readAhead.frontier == before { dropReadAhead() }
+      let isStalled: Bool = readAhead.frontier == before && (!awaitsTurn || memory.isTight)
+      if !readAhead.isEmpty, !readAhead.isReading, isStalled { dropReadAhead() }
       settleReadAhead()
     }
   }

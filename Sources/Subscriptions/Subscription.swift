@@ -50,7 +50,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   @Boxed package var shared: SharedDispatcher
   var readAhead: ReadAhead
   /// Nil if the log is not a topic's.
-  private(set) lazy var memory: ReadAccount? = log.storage.map { ReadAccount(of: $0.queue.readMemory) }
+  private(set) lazy var memory: ReadAccount? = log.storage.map { ReadAccount(of: $0.readMemory) }
   var isReadAheadWatched: Bool = false
   /// Nil until a consumer asks for `readCompacted`.
   var compacted: CompactedDelivery?
@@ -69,7 +69,10 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   @Rare var delayTimer: (dueMs: Int64, task: Scheduled<Void>)?
   /// Dispatch rates; while they are used up, nothing is handed out.
   package var limits = DispatchLimits()
+  /// Set while it waits for its own rate.
   @Rare var limitTimer: Scheduled<Void>?
+  /// Whether it waits for the topic's rate.
+  var awaitsTurn: Bool = false
   package var isTerminated = false
   /// Consumers that the current round has something for.
   var touched: [SubscriptionConsumer] = []

@@ -4,7 +4,7 @@ import Synchronization
 public enum Limit: CaseIterable, Sendable {
   case pendingConnections, handshakes, greetingTime, greetingBytes
   case connections, connectionsOfAddress, connectionsOfRole, connectionsOfTenant
-  case producers, consumers, lookups, slowReader
+  case producers, consumers, lookups, slowReader, stalledFrame
   case watchers, watchedPatterns
   case frameSize, texts, metadataSize, batchCount, uncompressedSize
   case httpConnections, httpHead, httpBody, httpTime, jsonDepth

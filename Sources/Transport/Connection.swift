@@ -66,7 +66,7 @@ public final class Connection: @unchecked Sendable {
   private var isOutputClosing = false
   private var isOutputEnded = false
   private var isWritabilityNews = false
-  private var budget: MemoryBudget?
+  private var memory: MemoryBudget.Share?
   private var chargedBytes: Int = 0
   /// The bytes that the system has taken. Confined to the loop.
   package private(set) var sentBytes: Int = 0
@@ -239,11 +239,17 @@ public final class Connection: @unchecked Sendable {
   /// Queues bytes; they go out after the next ``flush()``. The promise succeeds when the system has taken them.
   public func write(_ bytes: ByteBuffer, promise: EventLoopPromise<Void>? = nil) {
     guard eventLoop.inEventLoop else { return eventLoop.execute { self.write(bytes, promise: promise) } }
+    write(bytes, promise: promise, owner: nil)
+  }
+
+  /// Confined to the loop.
+  /// - Parameter owner: is kept until the bytes have left, and counts them instead of ``chargeOutput(to:)``.
+  package func write(_ bytes: ByteBuffer, promise: EventLoopPromise<Void>?, owner: AnyObject?) {
     guard !isOutputClosing, state == .open || state == .opening else {
       promise?.fail(isOutputClosing ? ConnectionError.outputClosed : ConnectionError.closed)
       return
     }
-    if let tls { tls.writes.append(bytes, promise) } else { output.append(bytes, promise) }
+    if let tls { tls.writes.append(bytes, promise, owner: owner) } else { output.append(bytes, promise, owner: owner) }
     if waitingBytes > options.highWriteMark, isWritable {
       writable.store(false, ordering: .relaxed)
       isWritabilityNews = true
@@ -274,10 +280,10 @@ public final class Connection: @unchecked Sendable {
     try await promise.futureResult.get()
   }
 
-  /// Counts unsent bytes against `budget`, and becomes unwritable sooner when that is short. Confined to the loop.
-  package func chargeOutput(to budget: MemoryBudget) {
-    guard self.budget == nil, state == .open else { return }
-    self.budget = budget
+  /// Counts unsent bytes against `memory`, and becomes unwritable sooner when that is short. Confined to the loop.
+  package func chargeOutput(to memory: MemoryBudget.Share) {
+    guard self.memory == nil, state == .open else { return }
+    self.memory = memory
     // The system's own buffer grows to megabytes, and counts against a container's limit too.
     wire.limitUnsent(to: 64 << 10)
   }
@@ -313,10 +319,10 @@ public final class Connection: @unchecked Sendable {
       }
     }
     var isOverBudget: Bool = false
-    if let budget {
-      let waiting: Int = waitingBytes
-      budget.charge(waiting - exchange(&chargedBytes, with: waiting))
-      isOverBudget = !canWrite && waiting > budget.spare
+    if let memory {
+      let own: Int = waitingBytes - output.ownedBytes - (tls?.writes.ownedBytes ?? 0)
+      memory.charge(own - exchange(&chargedBytes, with: own))
+      isOverBudget = !canWrite && waitingBytes > memory.budget.spare
     }
     if isWritable ? isOverBudget : waitingBytes < options.lowWriteMark && !isOverBudget {
       writable.store(!isWritable, ordering: .relaxed)
@@ -387,7 +393,7 @@ public final class Connection: @unchecked Sendable {
     active.store(false, ordering: .relaxed)
     leaveLobby.take()?(self)
     wire.close(resets: resets)
-    budget.take()?.charge(-chargedBytes)
+    memory.take()?.charge(-chargedBytes)
     let promises = output.removeAll() + (tls?.end() ?? [])
     let openPromise = self.openPromise
     self.openPromise = nil

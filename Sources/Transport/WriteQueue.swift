@@ -9,6 +9,8 @@ struct WriteQueue {
   private struct Entry {
     var bytes: ByteBuffer
     var promise: EventLoopPromise<Void>?
+    /// Counts the bytes against a budget, for as long as it lives.
+    var owner: AnyObject?
   }
 
   /// As many pieces as the system takes in one call.
@@ -21,13 +23,16 @@ struct WriteQueue {
   private var mark = 0
   /// All bytes that wait.
   private(set) var byteCount = 0
+  /// Those of them that have an owner.
+  private(set) var ownedBytes: Int = 0
 
   /// Whether something may be sent.
   var hasFlushed: Bool { head < mark }
 
-  mutating func append(_ bytes: ByteBuffer, _ promise: EventLoopPromise<Void>?) {
+  mutating func append(_ bytes: ByteBuffer, _ promise: EventLoopPromise<Void>?, owner: AnyObject? = nil) {
     byteCount += bytes.readableBytes
-    entries.append(Entry(bytes: bytes, promise: promise))
+    if owner != nil { ownedBytes += bytes.readableBytes }
+    entries.append(Entry(bytes: bytes, promise: promise, owner: owner))
   }
 
   /// Lets everything go that waits.
@@ -55,11 +60,11 @@ struct WriteQueue {
   mutating func take(upTo limit: Int) -> (bytes: ByteBuffer, promise: EventLoopPromise<Void>?)? {
     guard hasFlushed else { return nil }
     if let part = entries[head].bytes.readableBytes > limit ? entries[head].bytes.readSlice(length: limit) : nil {
-      byteCount -= limit
+      countOff(limit)
       return (part, nil)
     }
     let entry = entries[head]
-    byteCount -= entry.bytes.readableBytes
+    countOff(entry.bytes.readableBytes)
     removeFirst()
     return (entry.bytes, entry.promise)
   }
@@ -70,17 +75,23 @@ struct WriteQueue {
       let length = entries[head].bytes.readableBytes
       guard length <= count else {
         entries[head].bytes.moveReaderIndex(forwardBy: count)
-        byteCount -= count
+        countOff(count)
         count = 0
         return nil
       }
       count -= length
-      byteCount -= length
+      countOff(length)
       let promise = entries[head].promise
       removeFirst()
       if let promise { return promise }
     }
     return nil
+  }
+
+  /// So many bytes of the first entry have left.
+  private mutating func countOff(_ bytes: Int) {
+    byteCount -= bytes
+    if entries[head].owner != nil { ownedBytes -= bytes }
   }
 
   private mutating func removeFirst() {

@@ -52,7 +52,8 @@ def test_stalled_consumers_leave_memory_for_the_others(tmp_path, size, count):
         for payload in payloads:
             producer.send(payload)
         wires = [stall(region, "public/default/t", f"s{number}") for number in range(count)]
-        eventually(lambda: metric(region, "meridian_read_memory_bytes") > 2 << 20)
+        # Consumers of the same large entry share it.
+        eventually(lambda: metric(region, "meridian_read_memory_bytes") > (2 << 20 if size < 100_000 else size))
         assert metric(region, "meridian_read_memory_bytes") < 12 << 20
         consumer = client.subscribe("t", "healthy")
         assert all(consumer.receive(30_000).data() == payload for payload in payloads)

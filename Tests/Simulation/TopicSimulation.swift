@@ -236,8 +236,12 @@ public final class TopicSimulation {
   private var leak: String? {
     for host in regions.flatMap(\.brokers) {
       guard let broker = host.core?.broker else { continue }
-      let held: [Int] = [broker.unstoredBytes, broker.storage.openCost, broker.storage.readMemory.bytesInUse]
-      if held != [0, 0, 0] { return "R21: \(host.name) still counts \(held) for writes, storage requests and reads" }
+      let held: [Int] = [
+        broker.unstoredBytes, broker.frameBytes, broker.storage.openCost, broker.storage.readMemory.bytesInUse,
+      ]
+      if held != [0, 0, 0, 0] {
+        return "R21: \(host.name) still counts \(held) for writes, frames, storage requests and reads"
+      }
     }
     return nil
   }

@@ -13,14 +13,14 @@ struct CaptureMemory: Sendable {
   var spare: Int { max(0, shared.spare - shared.limit / 32) }
 
   func reserve(_ bytes: Int) async {
-    for budget in [inFlight, shared] where !budget.take(bytes) {
+    for budget in [inFlight.common, shared.common] where !budget.take(bytes) {
       await withCheckedContinuation { granted in budget.wait(for: bytes) { granted.resume() } }
     }
   }
 
   /// A negative number returns memory.
   func charge(_ bytes: Int) {
-    shared.charge(bytes)
-    inFlight.charge(bytes)
+    shared.common.charge(bytes)
+    inFlight.common.charge(bytes)
   }
 }

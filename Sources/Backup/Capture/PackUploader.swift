@@ -28,7 +28,7 @@ final class PackUploader: Sendable {
 
   deinit {
     let left: State = state.withLockedValue { $0 }
-    memory.shared.charge(-left.pack.size)
+    memory.shared.common.charge(-left.pack.size)
     for upload in left.uploads { upload.cancel() }
   }
 
@@ -46,7 +46,7 @@ final class PackUploader: Sendable {
         fill(&state.pack)
         return (before, state.pack.size)
       }
-      memory.shared.charge(size - before)
+      memory.shared.common.charge(size - before)
       // Open packs must never use up the budget, because the reads that would fill them wait for it.
       let isExhausted: Bool = memory.shared.bytesInUse >= memory.shared.limit
       guard isExhausted || size >= min(PackBuilder.targetSize, max(Self.smallestPack, 4 * memory.spare)) else { return }
@@ -66,7 +66,7 @@ final class PackUploader: Sendable {
   private func upload() {
     let pack: PackBuilder = state.withLockedValue { exchange(&$0.pack, with: PackBuilder()) }
     guard !pack.isEmpty else { return }
-    memory.inFlight.charge(pack.size)
+    memory.inFlight.common.charge(pack.size)
     let upload: Task<PackReference, any Error> = Task(on: loop) { [store, base, memory] in
       defer { memory.charge(-pack.size) }
       return try await store.write(pack, base: base)

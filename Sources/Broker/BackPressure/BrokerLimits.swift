@@ -7,6 +7,8 @@ import Topics
 struct BrokerLimits: Sendable {
   /// What all clients have published and bookies have not stored.
   let publishBuffer: PublishBuffer
+  /// The large frames of clients, from their first byte until they are stored.
+  let frameMemory: MemoryBudget
   let readMemory: MemoryBudget
   let lookups: RequestLimit
   private let publishRate: BrokerPublishLimit
@@ -15,6 +17,7 @@ struct BrokerLimits: Sendable {
   init(_ configuration: BrokerConfiguration, readMemory: MemoryBudget) {
     self.readMemory = readMemory
     publishBuffer = PublishBuffer(limit: configuration.maxMessagePublishBufferSize)
+    frameMemory = MemoryBudget(limit: publishBuffer.limit > 0 ? publishBuffer.limit : .max / 4)
     lookups = RequestLimit(configuration.maxConcurrentLookupRequest)
     publishRate = BrokerPublishLimit(
       messages: configuration.brokerPublisherThrottlingMaxMessageRate,

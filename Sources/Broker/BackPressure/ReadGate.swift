@@ -9,7 +9,8 @@ struct ReadGate: Hashable, Sendable {
     static let unwritable = Reasons(rawValue: 1 << 0)
     /// Too much of what the connection published is on its way.
     static let publishes = Reasons(rawValue: 1 << 1)
-
+    /// A large frame waits for its memory.
+    static let memory: Reasons = Reasons(rawValue: 1 << 2)
     /// Too many of the connection's requests are being worked on.
     static let requests = Reasons(rawValue: 1 << 3)
     /// Too much waits in a topic's publish queue.

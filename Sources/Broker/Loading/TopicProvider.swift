@@ -173,7 +173,8 @@ package final class TopicProvider: Sendable {
       let topic = NonPersistentTopic(
         name: name, policies: effective, configuration: context.configuration, schemas: context.schemas,
         lease: context.loader.leases.lease(of: name.namespace), replicatorFactory: replication.replicatorFactory,
-        on: loop, logger: context.logger)
+        readMemory: context.loader.storage.readMemory.share(of: name.namespace.description), on: loop,
+        logger: context.logger)
       loop.execute {
         topic.onInactive = { [weak self] in self?.reportInactive(.nonPersistent($0)) }
         topic.start()

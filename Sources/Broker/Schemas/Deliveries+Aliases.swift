@@ -13,6 +13,7 @@ extension Deliveries {
       var buffer: ByteBuffer = entries[index].buffer
       if let label = SchemaLabel(of: buffer), let alias = aliases[label.version] {
         buffer = label.entry(withVersion: alias)
+        result.shared.removeAll { $0.entry.position == entries.label(at: index).position }
       }
       result.entries.append(Delivery(label: entries.label(at: index), buffer: buffer))
     }

@@ -143,6 +143,8 @@ public final class Broker: Sendable {
   package var storage: StorageQueue { context.loader.storage }
   /// The bytes of messages that were received and are not stored yet.
   package var unstoredBytes: Int { limits.publishBuffer.bytes + limits.publishBuffer.queueBudget.bytes }
+  /// The bytes of large frames that are arriving, or are not stored yet.
+  package var frameBytes: Int { limits.frameMemory.bytesInUse }
 
   // MARK: Parts without state, built on demand
 

@@ -77,6 +77,7 @@ extension ClientSession {
   func shutGate(_ reason: ReadGate.Reasons) {
     if gate.isOpen { connection.pauseReading() }
     gate.shut(reason)
+    if reason != .unwritable { FrameReservation(self).notePause() }
   }
 
   /// A reason not to read is gone.

@@ -10,7 +10,7 @@ extension ClientSession {
   func receive(_ replies: [PublishReply]) {
     eventLoop.assertInEventLoop()
     guard !isClosed, mayServe() else { return }
-    var buffer = ByteBuffer(capacity: replies.reduce(0) { $0 + 40 * max(0, $1.settled) })
+    var buffer = ByteBuffer(capacity: replies.reduce(128) { $0 + 40 * max(0, $1.settled) })
     let audit: LeaseAudit? = broker.leases.isInUse ? LeaseAudit(self) : nil
     for reply in replies {
       if let audit {

@@ -7,6 +7,7 @@ import LinkWire
 import PulsarWire
 import Queues
 import Telemetry
+import TopicLog
 import Transport
 
 /// One client's connection: reads frames, passes them on to topics, writes what comes back.
@@ -65,6 +66,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   let host: String
   var outboxes: [Int: TopicOutbox] = [:]
   private var decoder: PulsarFrameDecoder
+  var frameState: FrameReservation.State = FrameReservation.State()
   /// Nil unless another region has sent compressed frames.
   private var expander: FrameExpander?
   /// The SENDs that were decoded last.
@@ -91,7 +93,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   /// Set if the client is another region's link.
   var linkSignaller: LinkSignaller?
   private var hasReadSinceTick = true
-  private var reads: UInt64 = 0
+  private(set) var receivedBytes: Int = 0
   private var isPinged = false
   private var isOpen = false
   private(set) var isClosed = false
@@ -147,7 +149,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   func received(_ bytes: ByteBuffer, on connection: Connection) {
     hasReadSinceTick = true
-    reads &+= 1
+    receivedBytes &+= bytes.readableBytes
     linkSignaller?.received(byteCount: bytes.readableBytes)
     if client == nil, doorkeeper.settings.authenticates {
       bytesAsStranger += bytes.readableBytes
@@ -173,6 +175,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       do {
         decoder.feed(buffer)
         while !isClosed, let frames = try decoder.nextFrames() {
+          let reservation: MemoryBudget.Reservation? = FrameReservation(self).take()
           if client != nil, let compressed = try CompressedFrame(frames) {
             // The gate is checked after each, because one read can hold thousands of frames that expand to 1 MiB.
             if case let rest = decoder.takeUnread(), rest.readableBytes > 0 { held.prepend(rest) }
@@ -182,7 +185,9 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
           try expander?.requireFrameBoundary()
           defer { passSends() }
           try frames.hand(to: self)
+          if let reservation { sends?.reservation = reservation }
         }
+        if let size: Int = decoder.partialFrameSize { FrameReservation(self).reserve(frameSize: size) }
       } catch {
         held = []
         if case PulsarWireError.frameTooLarge = error { Limit.frameSize.reached() }
@@ -264,6 +269,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     leaseState = LeaseHold.State()
     usedTopicLists?.closeAll()
     expander = nil
+    _ = FrameReservation(self).take()
     held = []
     flushOutboxes()
     for outbox in outboxes.values { outbox.port.end() }
@@ -318,23 +324,23 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   /// Asks the other end for a sign of life. Without one in time the connection is closed.
   func isAlive() async -> Bool {
-    let before = await eventLoop.perform { () -> UInt64? in
+    let before = await eventLoop.perform { () -> Int? in
       guard !self.isClosed else { return nil }
       var buffer = ByteBuffer()
       PulsarFrameEncoder.encodePing(into: &buffer)
       self.write(buffer)
-      return self.reads
+      return self.receivedBytes
     }
     guard let before else { return false }
     let deadline = NIODeadline.now() + TimeAmount(broker.initialConfiguration.connectionLivenessCheckTimeout)
     while NIODeadline.now() < deadline {
       await pauseUnlessCancelled(for: .milliseconds(50))
-      let answer = await eventLoop.perform { () -> (reads: UInt64, isUnread: Bool)? in
+      let answer = await eventLoop.perform { () -> (received: Int, isUnread: Bool)? in
         // What is not read because we do not want to says nothing about the other end.
-        self.isClosed ? nil : (self.reads, !self.gate.reasons.subtracting(.unwritable).isEmpty)
+        self.isClosed ? nil : (self.receivedBytes, !self.gate.reasons.subtracting(.unwritable).isEmpty)
       }
       guard let answer else { return false }
-      if answer.reads != before || answer.isUnread { return true }
+      if answer.received != before || answer.isUnread { return true }
     }
     eventLoop.execute {
       self.abort("client did not answer a ping while another client was waiting for its place")
@@ -443,7 +449,9 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     command.consumerEpoch = epoch
     let (entries, hasAckSets) = (batch.entries, !batch.ackSets.isEmpty)
     // A slice that waits for a stalled socket would keep its whole buffer in memory.
-    let copyLimit: Int = broker.limits.readMemory.isTight ? .max : Self.copyLimit
+    let isTight: Bool = broker.limits.readMemory.isTight
+    let copyLimit: Int = isTight ? SharedEntry.smallest - 1 : Self.copyLimit
+    var shared: ArraySlice<SharedEntry> = batch.shared[...]
     var capacity = 48 * entries.count
     for index in entries.indices where entries.size(at: index) <= copyLimit { capacity += entries.size(at: index) }
     var buffer = ByteBuffer(capacity: capacity)
@@ -458,9 +466,15 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       PulsarFrameEncoder.encode(command, payloadLength: sent.count, into: &buffer)
       if sent.upperBound <= copyLimit {
         entries.withBytes(at: index) { _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[sent])) }
+        continue
+      }
+      let owner: SharedEntry? = shared.first?.entry.position == label.position ? shared.popFirst() : nil
+      let payload: ByteBuffer = entries[index].buffer.subslice(sent)
+      if owner == nil, isTight, !payload.fillsStorage {
+        buffer.writeImmutableBuffer(payload)
       } else {
         connection.write(buffer)
-        connection.write(entries[index].buffer.subslice(sent))
+        connection.write(payload, promise: nil, owner: owner)
         buffer = ByteBuffer()
       }
     }

@@ -18,20 +18,8 @@ struct LeaseHold {
     let deadline: NIODeadline = .now() + .milliseconds(LeaseStanding.permitWait)
     var replies: [PublishReply] = []
     var acks: [TransactionalAck] = []
-    var deliveries: [(batch: Deliveries, epoch: UInt64?, sink: SessionConsumerSink, charge: Charge)] = []
-  }
-
-  /// Counts held messages against the memory for reads, until they are sent or dropped.
-  fileprivate final class Charge {
-    private let budget: MemoryBudget
-    private let bytes: Int
-
-    init(_ bytes: Int, to budget: MemoryBudget) {
-      (self.bytes, self.budget) = (bytes, budget)
-      budget.charge(bytes)
-    }
-
-    deinit { budget.charge(-bytes) }
+    var deliveries: [(batch: Deliveries, epoch: UInt64?, sink: SessionConsumerSink, memory: MemoryBudget.Reservation)] =
+      []
   }
 
   private static let interval: TimeAmount = .milliseconds(20)
@@ -63,7 +51,7 @@ struct LeaseHold {
   func keeps(_ batch: Deliveries, epoch: UInt64?, for sink: SessionConsumerSink) -> Bool {
     guard case .open(let topic, _, _, _, _) = session.consumers[sink.consumerID], mustWait(topic) else { return false }
     waiting[topic.name.namespace]?.deliveries.append(
-      (batch, epoch, sink, Charge(batch.bytes, to: session.broker.limits.readMemory)))
+      (batch, epoch, sink, MemoryBudget.Reservation(charging: batch.unsharedBytes, to: sink.memory)))
     return true
   }
 

@@ -15,6 +15,7 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   let consumerID: UInt64
   /// -1 for a topic that is no partition.
   let partition: Int32
+  let memory: MemoryBudget.Share
   private let session: ClientSession
   private let topic: TopicName
   private let schemas: SchemaRegistry
@@ -34,7 +35,8 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
     (self.topic, partition) = (topic, Int32(topic.partition ?? -1))
     schemas = session.broker.context.schemas
     self.session = session
-    session.connection.chargeOutput(to: session.broker.limits.readMemory)
+    memory = session.broker.limits.readMemory.share(of: topic.namespace.description)
+    session.connection.chargeOutput(to: memory)
   }
 
   var isWritable: Bool { session.isWritable }
@@ -51,10 +53,11 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   func deliver(_ batch: Deliveries) {
     let shown: Deliveries =
       schemas.index.hasAliases ? batch.translated(by: schemas.index.aliases(in: schemas.prefix(topic))) : batch
-    let (memory, bytes): (MemoryBudget, Int) = (session.broker.limits.readMemory, batch.bytes)
+    if session.eventLoop.inEventLoop { return session.deliver(shown, epoch: epoch, to: self) }
+    let bytes: Int = shown.unsharedBytes
     memory.charge(bytes)
-    onSession { [epoch] session, sink in
-      session.deliver(shown, epoch: epoch, to: sink)
+    session.eventLoop.execute { [self, epoch] in
+      session.deliver(shown, epoch: epoch, to: self)
       memory.charge(-bytes)
     }
   }

@@ -24,7 +24,12 @@ public struct PulsarFrameDecoder: Sendable {
     self.maxCommandSize = maxCommandSize
   }
 
+  /// A larger frame gets its memory only with its second buffer, so that the caller can stop reading before.
+  private static let largestEagerFrame: Int = 32 << 10
+
   var hasPartialFrame: Bool { partial.readableBytes > 0 }
+  /// The size of the frame whose front has arrived, if that is known.
+  package var partialFrameSize: Int? { try? frameSize(partial) }
 
   /// Gives back the bytes after the frames that were returned last, to be fed again later.
   package mutating func takeUnread() -> ByteBuffer { exchange(&unread, with: ByteBuffer()) }
@@ -59,8 +64,13 @@ public struct PulsarFrameDecoder: Sendable {
       return nil
     }
     if let frames = try whole(of: &unread, atMost: count) { return frames }
-    partial = ByteBuffer(capacity: try frameSize(unread) ?? 8)
-    partial.writeImmutableBuffer(unread)
+    let size: Int = try frameSize(unread) ?? 8
+    if size > Self.largestEagerFrame {
+      partial = unread.slice()
+    } else {
+      partial = ByteBuffer(capacity: size)
+      partial.writeImmutableBuffer(unread)
+    }
     unread = ByteBuffer()
     return nil
   }

@@ -6,6 +6,8 @@ package struct Deliveries: Sendable {
   package var entries = BufferList<Delivery>()
   /// Of batches that are partly acknowledged: the bits of the messages that remain, as in `MESSAGE.ack_set`.
   package var ackSets: [Position: [Int64]] = [:]
+  /// The large ones among `entries`, in the same order. They count against the memory for reads by themselves.
+  package var shared: [SharedEntry] = []
   /// Messages in all entries.
   private(set) var messages = 0
   /// The producers' bytes in all entries.
@@ -14,6 +16,14 @@ package struct Deliveries: Sendable {
   private(set) var chunks = 0
 
   var isEmpty: Bool { entries.isEmpty }
+
+  /// The bytes that whoever keeps the batch must count.
+  package var unsharedBytes: Int { max(0, shared.reduce(bytes) { $0 - $1.entry.payload.readableBytes }) }
+
+  mutating func append(_ large: SharedEntry, _ facts: EntryFacts, messages: Int, redeliveryCount: UInt32 = 0) {
+    shared.append(large)
+    append(0, of: [large.entry], facts, messages: messages, redeliveryCount: redeliveryCount)
+  }
 
   /// Adds an entry that was read.
   @inline(__always)

@@ -12,6 +12,9 @@ package final class DispatchLimiter {
   /// Looked at for every entry.
   package private(set) var isOverdrawn = false
 
+  /// Made when a subscription first waits for a topic's rate.
+  private var turns: DispatchTurns?
+
   package init(_ rate: DispatchRate? = nil) { apply(rate) }
 
   /// Puts a rate into force; nil for none.
@@ -22,6 +25,7 @@ package final class DispatchLimiter {
     guard rate != self.rate else { return false }
     self.rate = rate
     make()
+    turns?.schedule()
     return true
   }
 
@@ -40,6 +44,7 @@ package final class DispatchLimiter {
     // A new limit does not forgive what was taken.
     limit?.inherit(debt)
     isOverdrawn = limit?.isOverdrawn == true
+    turns?.schedule()
   }
 
   private func make() {
@@ -57,6 +62,19 @@ package final class DispatchLimiter {
     let wait = limit?.wait(now: now) ?? .zero
     isOverdrawn = wait > .zero
     return wait
+  }
+
+  /// Like ``wait(now:)``, but it stays overdrawn for those whose turn it is not.
+  func delay(now: NIODeadline) -> TimeAmount {
+    var copy: RateLimit? = limit
+    return copy?.wait(now: now) ?? .zero
+  }
+
+  fileprivate var hasWaiters: Bool { turns?.isEmpty == false }
+
+  func enqueue(_ subscription: Subscription) {
+    if turns == nil { turns = DispatchTurns(of: self, on: subscription.eventLoop) }
+    turns?.add(subscription)
   }
 }
 
@@ -95,17 +113,19 @@ package struct DispatchLimits {
     topic?.take(messages: messages, bytes: bytes, now: now)
   }
 
-  /// How long nothing may be delivered; zero if something may. A wait is counted.
-  package mutating func wait(now: NIODeadline) -> TimeAmount {
-    let (byTopic, bySubscription) = (topic?.wait(now: now) ?? .zero, own?.wait(now: now) ?? .zero)
-    if byTopic > .zero {
-      if topic?.limit?.messages?.isOverdrawn == true { counters.messagesByTopic += 1 }
-      if topic?.limit?.bytes?.isOverdrawn == true { counters.bytesByTopic += 1 }
-    }
-    if bySubscription > .zero {
-      if own?.limit?.messages?.isOverdrawn == true { counters.messagesBySubscription += 1 }
-      if own?.limit?.bytes?.isOverdrawn == true { counters.bytesBySubscription += 1 }
-    }
-    return max(byTopic, bySubscription)
+  /// How long its own rate allows no delivery; zero if it allows one. A wait is counted.
+  mutating func ownWait(now: NIODeadline) -> TimeAmount {
+    let wait: TimeAmount = own?.wait(now: now) ?? .zero
+    if own?.limit?.messages?.isOverdrawn == true { counters.messagesBySubscription += 1 }
+    if own?.limit?.bytes?.isOverdrawn == true { counters.bytesBySubscription += 1 }
+    return wait
+  }
+
+  /// Whether the topic's rate is used up, or others wait for it. A wait is counted.
+  mutating func mustWaitForTopic(now: NIODeadline) -> Bool {
+    guard let topic, topic.hasWaiters || topic.wait(now: now) > .zero else { return false }
+    if topic.limit?.messages?.isOverdrawn == true { counters.messagesByTopic += 1 }
+    if topic.limit?.bytes?.isOverdrawn == true { counters.bytesByTopic += 1 }
+    return true
   }
 }

@@ -41,12 +41,14 @@ package final class StorageQueue: Sendable {
   /// One namespace's access to the queue.
   package final class Share: @unchecked Sendable {
     package let queue: StorageQueue
+    package let readMemory: MemoryBudget.Share
     fileprivate let owners: [SlotOwner]
     // Guarded by the queue's lock.
     fileprivate var costInFlight: SIMD4<Int> = .zero
     fileprivate var served: (written: Int, read: Int) = (0, 0)
 
     fileprivate init(_ namespace: String, in queue: StorageQueue) {
+      readMemory = queue.readMemory.share(of: namespace)
       (self.queue, owners) = (queue, Work.allCases.map { SlotOwner(path: "\(namespace) \($0.rawValue)") })
     }
 

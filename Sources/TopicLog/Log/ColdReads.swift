@@ -143,7 +143,7 @@ final class ColdReads {
         for waiter in waiters { waiter.completion(.failure(error)) }
         return
       }
-      if entries.count > 1 { keep(entries) }
+      if entries.count > 1 || entries.size(at: 0) >= SharedEntry.smallest { keep(entries) }
       for waiter in waiters { waiter.serve(entries, from: 0) }
     }
   }

@@ -8,6 +8,7 @@ final class LogReader: @unchecked Sendable {
   private let cacheBudget: EntryCacheBudget
   private var cache: TailCache = TailCache()
   private(set) lazy var coldReads: ColdReads = ColdReads(log: log)
+  private var shared: SharedEntries = SharedEntries()
   private var isEvictionScheduled: Bool = false
   private(set) var cacheHits: Int64 = 0
   private(set) var cacheMisses: Int64 = 0
@@ -39,7 +40,8 @@ final class LogReader: @unchecked Sendable {
     guard let start = log.chain.first(atOrAfter: from), let segment = log.chain.segment(start.ledgerID) else {
       return later { completion(.success([])) }
     }
-    let cached = cache.read(from: start, maxEntries: maxEntries, maxBytes: maxBytes)
+    var cached = cache.read(from: start, maxEntries: maxEntries, maxBytes: maxBytes)
+    if cached.isEmpty, let held: SharedEntry = shared[start] { cached = [held.entry] }
     if !cached.isEmpty {
       cacheHits += 1
       log.activity.read(cached, isCached: true, now: .now())
@@ -68,6 +70,11 @@ final class LogReader: @unchecked Sendable {
     }
   }
 
+  func share(_ entry: LogEntry, chargedTo memory: MemoryBudget.Share) -> SharedEntry {
+    scheduleEviction()
+    return shared.share(entry, chargedTo: memory)
+  }
+
   private func later(_ call: @escaping () -> Void) {
     log.eventLoop.assumeIsolated().execute(call)
   }
@@ -89,7 +96,8 @@ final class LogReader: @unchecked Sendable {
     freed += cache.evict(before: slowestReader())
     cacheBudget.release(freed)
     coldReads.evict(unusedSince: deadline)
-    if !cache.isEmpty || coldReads.holdsEntries { scheduleEviction() }
+    shared.sweep()
+    if !cache.isEmpty || coldReads.holdsEntries || !shared.isEmpty { scheduleEviction() }
   }
 
   /// Every active cursor is at or behind this position.

@@ -28,6 +28,11 @@ extension TopicLog {
     reader.read(from: from, maxEntries: maxEntries, maxBytes: maxBytes, readAhead: readAhead, completion: completion)
   }
 
+  /// Nil if the log has no budget. Later reads return the shared entry, so `entry` must be exactly what a read returned.
+  package func share(_ entry: LogEntry) -> SharedEntry? {
+    storage.map { reader.share(entry, chargedTo: $0.readMemory) }
+  }
+
   /// Reads one entry that exists.
   func readEntry(_ position: Position) async throws -> LogEntry? {
     try await withCheckedThrowingContinuation { continuation in

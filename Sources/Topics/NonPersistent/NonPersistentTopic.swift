@@ -18,6 +18,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
   package let configuration: BrokerConfiguration
   let schemas: SchemaRegistry
   let lease: NamespaceLease
+  private let readMemory: MemoryBudget.Share
   package let logger: Logger
   let createdAtMs = WallClock.nowMs()
   package var policies: EffectivePolicies { sharedPolicies.value }
@@ -39,13 +40,15 @@ package final class NonPersistentTopic: @unchecked Sendable {
 
   package init(
     name: TopicName, policies: EffectivePolicies, configuration: BrokerConfiguration, schemas: SchemaRegistry,
-    lease: NamespaceLease, replicatorFactory: (any TopicReplicatorFactory)?, on eventLoop: any EventLoop, logger: Logger
+    lease: NamespaceLease, replicatorFactory: (any TopicReplicatorFactory)?, readMemory: MemoryBudget.Share,
+    on eventLoop: any EventLoop, logger: Logger
   ) {
     self.name = name
     sharedPolicies = Boxed(policies)
     self.configuration = configuration
     self.schemas = schemas
     self.lease = lease
+    self.readMemory = readMemory
     self.eventLoop = eventLoop
     publishThrottle = PublishThrottle(eventLoop: eventLoop)
     var logger = logger
@@ -197,7 +200,9 @@ package final class NonPersistentTopic: @unchecked Sendable {
     let entry = LogEntry(
       position: Position(ledgerID: 0, entryID: nextEntryID), payload: request.body, cumulativeLength: 0)
     nextEntryID += 1
-    for subscription in subscriptions.values { subscription.publish([entry]) }
+    let large: SharedEntry? =
+      bytes >= SharedEntry.smallest && !subscriptions.isEmpty ? SharedEntry(entry, chargedTo: readMemory) : nil
+    for subscription in subscriptions.values { subscription.publish([entry], sharing: large) }
     producer.answer(
       .receipt(
         sequenceID: request.command.sequenceID, highestSequenceID: request.command.highestSequenceID ?? 0,

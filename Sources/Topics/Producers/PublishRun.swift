@@ -1,4 +1,5 @@
 import Bytes
+import EventLoops
 import PulsarWire
 
 /// The SENDs of one producer that came in a row in one buffer, on their way from a session to a topic.
@@ -70,6 +71,8 @@ package struct PublishRun: Sendable {
   package private(set) var messages = 0
   /// What a pause of its connection would delay too.
   package var neighbors: Neighbors = .nobody
+  /// Counts a large frame against the broker's memory until the run is stored or dropped.
+  package var reservation: MemoryBudget.Reservation?
 
   package init(producerID: UInt64, bytes: ByteBuffer) {
     self.producerID = producerID

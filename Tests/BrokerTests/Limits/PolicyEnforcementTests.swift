@@ -113,6 +113,25 @@ import TopicLog
     }
   }
 
+  @Test func subscriptionsTakeTurnsUnderTheRateOfTheirTopic() async throws {
+    try await SubscriptionHarness.with { harness in
+      let (a, b, c) = (try await harness.open("a"), try await harness.open("b"), try await harness.open("c"))
+      try await harness.append(0..<300)
+      let rate = DispatchRate(dispatchThrottlingRateInMsg: 100)
+      try await harness.on {
+        let limiter = DispatchLimiter(rate)
+        // The first subscription would get all that is saved.
+        limiter.take(messages: 120, bytes: 0, now: .now())
+        for subscription in [a, b, c] { subscription.limits.topic = limiter }
+      }
+      let (_, one) = try await harness.consumer(a, type: .shared)
+      let (_, two) = try await harness.consumer(b, type: .shared)
+      let (_, three) = try await harness.consumer(c, type: .shared)
+      await harness.wait(one, count: 40)
+      for other in [two, three] { #expect((20...80).contains(try await harness.texts(other).count)) }
+    }
+  }
+
   @Test func aProducerForARegionWithoutTheTopicIsRefused() async throws {
     try await TestRegion.with { region in
       let client = try await region.connect()

@@ -18,7 +18,7 @@ import Testing
       let budget = MemoryBudget(limit: 1 << 20)
       let hasWaited = try await topic.onLoop { _ in
         // The end of this closure releases the account, as a closed subscription does.
-        let account = ReadAccount(of: budget)
+        let account = ReadAccount(of: budget.common)
         account.keep(budget.limit)
         return !account.reserve(MemoryBudget.smallPiece, for: subscription)
       }

@@ -1,0 +1,86 @@
+import EventLoops
+import Telemetry
+
+/// The memory of the large frame that one client is sending. The connection is not read until the frame has its memory,
+/// which returns when its message is stored. Used on the session's loop.
+struct FrameReservation {
+  struct State {
+    fileprivate var reservation: MemoryBudget.Reservation?
+    /// The share of the first namespace that the connection publishes to.
+    fileprivate var share: MemoryBudget.Share?
+    /// A replication stream is bounded by its window, and its connection can carry votes.
+    fileprivate var carriesReplication: Bool = false
+    fileprivate var isWatched: Bool = false
+    /// Whether the same frame has been incomplete, and the connection has been read, since the watch began.
+    fileprivate var isSuspect: Bool = false
+  }
+
+  /// A sender that delivers less than `leastProgress` bytes in this time has stalled.
+  private static let stallTime: TimeAmount = .seconds(5)
+  private static let leastProgress: Int = 16 << 10
+
+  private let session: ClientSession
+  private var state: State {
+    get { session.frameState }
+    nonmutating _modify { yield &session.frameState }
+  }
+  private var budget: MemoryBudget { session.broker.limits.frameMemory }
+
+  init(_ session: ClientSession) { self.session = session }
+
+  func noteProducer(in namespace: String, isReplicator: Bool) {
+    if isReplicator { state.carriesReplication = true }
+    if state.share == nil { state.share = budget.share(of: namespace) }
+  }
+
+  /// The first bytes of a frame have arrived, or more of them.
+  func reserve(frameSize size: Int) {
+    guard state.reservation == nil, size > min(MemoryBudget.smallPiece, budget.limit / 8), !state.carriesReplication,
+      !session.isClosed, session.linkSignaller == nil || (try? session.replicatorAdmission.provenRegion()) == nil
+    else { return }
+    let share: MemoryBudget.Share = state.share ?? budget.common
+    guard !share.take(size) else { return begin(MemoryBudget.Reservation(taken: size, from: share)) }
+    session.shutGate(.memory)
+    share.wait(for: size) { [weak session, loop = session.eventLoop] in
+      let reservation: MemoryBudget.Reservation = MemoryBudget.Reservation(taken: size, from: share)
+      loop.execute { [weak session] in
+        guard let session, !session.isClosed else { return }
+        FrameReservation(session).begin(reservation)
+        session.openGate(.memory)
+      }
+    }
+  }
+
+  /// The frame is complete, or the connection has ended.
+  func take() -> MemoryBudget.Reservation? {
+    state.isSuspect = false
+    return state.reservation.take()
+  }
+
+  /// A connection that the broker does not read cannot make progress.
+  func notePause() { state.isSuspect = false }
+
+  private func begin(_ reservation: MemoryBudget.Reservation) {
+    state.reservation = reservation
+    watch()
+  }
+
+  private func watch() {
+    guard state.reservation != nil, !state.isWatched else { return }
+    state.isWatched = true
+    state.isSuspect = session.gate.reasons.subtracting([.memory, .unwritable]).isEmpty
+    session.eventLoop.scheduleTask(in: Self.stallTime) { [weak session, before = session.receivedBytes] in
+      guard let session else { return }
+      FrameReservation(session).check(receivedBefore: before)
+    }
+  }
+
+  private func check(receivedBefore before: Int) {
+    state.isWatched = false
+    guard state.isSuspect, budget.hasWaiters, session.receivedBytes - before < Self.leastProgress else {
+      return watch()
+    }
+    Limit.stalledFrame.reached()
+    session.abort("client stalled in the middle of a frame while others were waiting for memory", level: .warning)
+  }
+}
