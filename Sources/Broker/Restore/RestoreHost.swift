@@ -49,7 +49,7 @@ package struct RestoreHost: Sendable {
     return BrokerError(
       .conflict,
       "Topic \(topic) already exists in region \(region), and a restore never overwrites a topic: "
-        + "to keep both, add --into \(topic.namespace)-restored (see docs/guides/back-up-metadata.md#recover-a-topic-that-is-in-use)"
+        + "to keep both, add --into \(topic.namespace)-restored (see docs/guides/back-up-messages.md#recover-a-topic-that-is-in-use)"
         + (region == broker.policies.localCluster ? "" : unfinished))
   }
 
