@@ -123,9 +123,10 @@ package final class MemoryBudget: Sendable {
   /// Quiet topics, namespaces and tenants do not wait for memory that others may keep for minutes.
   private func passesQueue(_ bytes: Int, _ account: Account) -> Bool {
     let total: Int = used.load(ordering: .sequentiallyConsistent)
-    return bytes <= Self.smallPiece / 4 && total < limit + limit / 8
-      || account.own <= little && total + min(bytes, limit / 8) < limit + limit / 2
-      || account.ofTenant + bytes <= little
+    if bytes <= Self.smallPiece / 4, total < limit + limit / 8 { return true }
+    let counted: Int = min(bytes, limit / 8)
+    if account.own <= little, total + counted < limit + limit / 2 { return true }
+    return account.ofTenant + bytes <= little
   }
 
   private func count(_ bytes: Int, _ account: Account) {
