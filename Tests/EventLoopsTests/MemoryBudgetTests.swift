@@ -61,6 +61,18 @@ struct MemoryBudgetTests {
     #expect(budget.hasWaiters && budget.share(of: "quiet/a").take(128 << 10))
   }
 
+  @Test func aQuietTenantIsServedBeforeTheNextNamespaceOfALoudOne() {
+    let (budget, order) = (MemoryBudget(limit: 64 << 20), NIOLockedValueBox<[String]>([]))
+    let shares = (0..<40).map { budget.share(of: "loud/\($0)") }
+    for share in shares {
+      _ = fill(share)
+      share.wait(for: entry) { order.withLockedValue { $0.append("loud") } }
+    }
+    budget.share(of: "quiet/a").wait(for: entry) { order.withLockedValue { $0.append("quiet") } }
+    shares[1].charge(-entry)
+    #expect(order.withLockedValue { $0 } == ["quiet"])
+  }
+
   @Test func aReservationReturnsItsBytesOnce() {
     let budget = MemoryBudget(limit: 1 << 20)
     var copies = Array(repeating: MemoryBudget.Reservation(charging: 500, to: budget.common), count: 2)

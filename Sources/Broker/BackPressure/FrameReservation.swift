@@ -26,6 +26,9 @@ struct FrameReservation {
   }
   private var budget: MemoryBudget { session.broker.limits.frameMemory }
 
+  /// A client is not read while it is slow to accept its own messages.
+  private var progress: Int { session.receivedBytes &+ session.connection.sentBytes }
+
   init(_ session: ClientSession) { self.session = session }
 
   func noteProducer(in namespace: String, isReplicator: Bool) {
@@ -36,7 +39,8 @@ struct FrameReservation {
   /// The first bytes of a frame have arrived, or more of them.
   func reserve(frameSize size: Int) {
     guard state.reservation == nil, size > min(MemoryBudget.smallPiece, budget.limit / 8), !state.carriesReplication,
-      !session.isClosed, session.linkSignaller == nil || (try? session.replicatorAdmission.provenRegion()) == nil
+      !session.isClosed, session.client != nil || !session.doorkeeper.settings.authenticates,
+      session.linkSignaller == nil || (try? session.replicatorAdmission.provenRegion()) == nil
     else { return }
     let share: MemoryBudget.Share = state.share ?? budget.common
     guard !share.take(size) else { return begin(MemoryBudget.Reservation(taken: size, from: share)) }
@@ -69,15 +73,15 @@ struct FrameReservation {
     guard state.reservation != nil, !state.isWatched else { return }
     state.isWatched = true
     state.isSuspect = session.gate.reasons.subtracting([.memory, .unwritable]).isEmpty
-    session.eventLoop.scheduleTask(in: Self.stallTime) { [weak session, before = session.receivedBytes] in
+    session.eventLoop.scheduleTask(in: Self.stallTime) { [weak session, before = progress] in
       guard let session else { return }
-      FrameReservation(session).check(receivedBefore: before)
+      FrameReservation(session).check(progressBefore: before)
     }
   }
 
-  private func check(receivedBefore before: Int) {
+  private func check(progressBefore before: Int) {
     state.isWatched = false
-    guard state.isSuspect, budget.hasWaiters, session.receivedBytes - before < Self.leastProgress else {
+    guard state.isSuspect, budget.hasWaiters, progress - before < Self.leastProgress else {
       return watch()
     }
     Limit.stalledFrame.reached()

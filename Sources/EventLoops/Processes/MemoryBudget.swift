@@ -4,7 +4,8 @@ import Queues
 ///
 /// Holders take large pieces only from the first quarter. Stalled holders can use that up, but then each further one keeps
 /// just a small piece, so the rest lasts for thousands. A tenant leaves an eighth of what it holds free for the others, so
-/// a lone tenant can reach the limit, and all together an eighth more. Freed memory goes to the tenant that holds the least.
+/// a lone tenant can reach the limit, and all together an eighth more. Beyond that, a namespace that holds next to nothing
+/// gets one piece, up to half the limit in all. Freed memory goes to the tenant that holds the least.
 package final class MemoryBudget: Sendable {
   /// One namespace's access to the budget.
   package struct Share: Sendable {
@@ -164,13 +165,14 @@ package final class MemoryBudget: Sendable {
 
   /// Nil until the request whose turn it is fits. Smaller requests of heavier users would starve it.
   private func nextQueue(in state: State) -> Int? {
-    var best: (index: Int, bytes: Int, rank: (Int, Int, Int))?
+    var best: (index: Int, bytes: Int, rank: (Int, Int, Int, Int))?
     for (index, queue) in state.queues.enumerated() {
       guard let first: Waiter = queue.waiters.first else { continue }
-      if passesQueue(first.bytes, queue.account) { return index }
-      let rank: (Int, Int, Int) = (queue.account.ofTenant, queue.account.own, first.turn)
+      let lane: Int = passesQueue(first.bytes, queue.account) ? 0 : 1
+      let rank: (Int, Int, Int, Int) = (lane, queue.account.ofTenant, queue.account.own, first.turn)
       if best.map({ rank < $0.rank }) ?? true { best = (index, first.bytes, rank) }
     }
-    return best.flatMap { fits($0.bytes, state.queues[$0.index].account) ? $0.index : nil }
+    guard let best, best.rank.0 == 0 || fits(best.bytes, state.queues[best.index].account) else { return nil }
+    return best.index
   }
 }

@@ -5,8 +5,8 @@ import Queues
 final class DispatchTurns: @unchecked Sendable {
   private struct Waiter { weak var subscription: Subscription? }
 
-  /// How long a subscription keeps its turn while it reads what it will deliver.
-  private static let readTime: TimeAmount = .milliseconds(50)
+  /// How long a subscription keeps its turn while it reads what it will deliver. Many waiters shorten it.
+  private var readTime: TimeAmount { .microseconds(Int64(200_000 / max(4, waiters.count))) }
 
   private weak var limiter: DispatchLimiter?
   private let eventLoop: any EventLoop
@@ -38,6 +38,6 @@ final class DispatchTurns: @unchecked Sendable {
     let subscription: Subscription? = waiters.popFirst()?.subscription
     subscription?.takeTurn()
     let isReading: Bool = subscription.map { $0.readAhead.isReading || $0.replays.isReading } ?? false
-    schedule(in: isReading && !limiter.isOverdrawn ? Self.readTime : nil)
+    schedule(in: isReading && !limiter.isOverdrawn ? readTime : nil)
   }
 }

@@ -42,13 +42,14 @@ package final class StorageQueue: Sendable {
   package final class Share: @unchecked Sendable {
     package let queue: StorageQueue
     package let readMemory: MemoryBudget.Share
+    private let nameHash: Int
     fileprivate let owners: [SlotOwner]
     // Guarded by the queue's lock.
     fileprivate var costInFlight: SIMD4<Int> = .zero
     fileprivate var served: (written: Int, read: Int) = (0, 0)
 
     fileprivate init(_ namespace: String, in queue: StorageQueue) {
-      readMemory = queue.readMemory.share(of: namespace)
+      (readMemory, nameHash) = (queue.readMemory.share(of: namespace), namespace.hashValue)
       (self.queue, owners) = (queue, Work.allCases.map { SlotOwner(path: "\(namespace) \($0.rawValue)") })
     }
 
@@ -59,9 +60,8 @@ package final class StorageQueue: Sendable {
         let isSparse: Bool = costInFlight[work.rawValue] + cost <= StorageQueue.sparseCost
         var id: StorageSchedule.Ticket? = state.schedule.enter(cost: cost, isSparse: isSparse, now: now)
         if queue.seesAllLoad {
-          let namespace: Int = Int(bitPattern: ObjectIdentifier(self))
           let isHeavy: Bool = !isSparse || id == nil
-          state.schedule.note(work == .publish ? .publish(namespace: namespace, isHeavy: isHeavy) : .other, now: now)
+          state.schedule.note(work == .publish ? .publish(namespace: nameHash, isHeavy: isHeavy) : .other, now: now)
         }
         if id == nil, !work.isWrite, state.guaranteedReads.busyUntil(now: now) == nil {
           state.guaranteedReads.charge(bytes, now: now)
