@@ -45,10 +45,10 @@ struct FrameReservation {
     let share: MemoryBudget.Share = state.share ?? budget.common
     guard !share.take(size) else { return begin(MemoryBudget.Reservation(taken: size, from: share)) }
     session.shutGate(.memory)
-    share.wait(for: size) { [weak session, loop = session.eventLoop] in
+    share.wait(for: size) { [session] in
       let reservation: MemoryBudget.Reservation = MemoryBudget.Reservation(taken: size, from: share)
-      loop.execute { [weak session] in
-        guard let session, !session.isClosed else { return }
+      session.eventLoop.execute {
+        guard !session.isClosed else { return }
         FrameReservation(session).begin(reservation)
         session.openGate(.memory)
       }
