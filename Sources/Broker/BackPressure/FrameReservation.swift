@@ -73,8 +73,7 @@ struct FrameReservation {
     guard state.reservation != nil, !state.isWatched else { return }
     state.isWatched = true
     state.isSuspect = session.gate.reasons.subtracting([.memory, .unwritable]).isEmpty
-    session.eventLoop.scheduleTask(in: Self.stallTime) { [weak session, before = progress] in
-      guard let session else { return }
+    session.eventLoop.scheduleTask(in: Self.stallTime) { [session, before = progress] in
       FrameReservation(session).check(progressBefore: before)
     }
   }
