@@ -69,7 +69,7 @@ def test_stalled_uploads_are_closed_and_cause_no_failover(tmp_path):
             for payload in payloads:
                 producer.send(payload)
         eventually(lambda: not all(wire.is_open() for wire in wires), TIMEOUT)
-        assert 'limit="stalledFrame"' in us.call("GET", "/metrics").text
+        assert "stalled in the middle of a frame" in (us.directory / "log").read_text()
         assert drill.is_active("us") and "promoted" not in drill.decisions("eu")
         drill.await_settled("us")
         us.kill()

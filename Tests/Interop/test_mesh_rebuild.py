@@ -143,8 +143,9 @@ def test_a_region_with_a_new_ca_is_not_finished_until_the_command_is_repeated(vo
             enable = ("failover", "auto", "enable", drill.namespace, "--active=us", "--continue-alone", "--yes")
             assert remedy in " ".join(voters.run(*enable, code=1).split())
         output = voters.run(*rebuild, code=1)
-        assert "applications do not trust its new CA" in output, output
+        assert "Applications do not trust the new CA of eu" in output, output
         assert ("eu stays closed" in output) == is_closed, output
+        assert "eu can take over" not in voters.run("doctor", code=1)
         trust = voters.directory / "trust.pem"
         voters.run("failover", "client-config", drill.namespace, "--trust-file", trust)
         assert Path(eu.ca).read_text().strip() in trust.read_text()
@@ -193,3 +194,22 @@ def test_a_region_that_is_lost_during_its_own_refill_is_replaced_and_rebuilt(tmp
         voters.us.start("--closed")
         assert "us can take over" in voters.run("mesh", "rebuild", file, "--region=us", "--yes")
         drill.await_settled(winner)
+
+
+def test_the_printed_commands_recover_from_the_loss_of_two_voters(tmp_path):
+    file = tmp_path / "mesh.yaml"
+    file.write_text(THREE_REGIONS_FILE)
+    with Voters(tmp_path, ("us", "eu", "ap")) as voters, AutoDrill(voters, "orders", "") as drill:
+        publish(drill, "t", range(5))
+        drill.await_ok()
+        destroy(voters.us)
+        destroy(voters.ap)
+        voters.us.start("--closed")
+        rebuild = ("mesh", "rebuild", file, "--region=us", "--yes")
+        remedy = "meridian failover run drill/orders --to eu --force --without-majority"
+        eventually(lambda: remedy in voters.run(*rebuild, "--lost=ap", code=1), TIMEOUT, 1)
+        voters.run(*remedy.split()[1:], "--yes")
+        assert "us lacks the messages of ap until ap returns" in voters.run(*rebuild, "--without=ap")
+        voters.run(*rebuild, "--lost=ap")
+        drill.cli("failover run", "--to=us --force --yes")
+        assert_backlog(drill, "us", "t", range(5))

@@ -99,6 +99,13 @@ import Transport
     #expect(lines.contains("        meridian mesh rebuild mesh.yaml --region eu"))
   }
 
+  @Test func withoutAMajorityNoElectionIsPromised() {
+    let eu = site("eu") { $0.silentVoters = ["us", "w"] }
+    let situation = Situation(lag: Fixture.view(eu, relaying: [(site("us"), 45_000)]).lag(asOfMs: 100_000))
+    #expect(situation.lacksMajority("a/b"))
+    #expect(situation.sentences[0] == "us is the active region of a/b. If it is down, the applications are stopped.")
+  }
+
   @Test func aReplacementNamesItsFirstTopic() {
     let command = "`meridian replication refill persistent://a/b/t --region eu --replace`"
     let partitions = ["persistent://a/b/t-partition-1", "persistent://a/b/t-partition-0"]

@@ -60,6 +60,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     guard !dryRun else { return say(["Nothing was changed: this is a dry run."]) }
     if !yes { try Confirmation.ask(for: name, "\(name) will be rebuilt from the other regions", or: "--yes") }
     let interrupt: LastWord = LastWord(grace: .zero) { "Interrupted. Repeat the command to finish the rebuild." }
+    let hasNotes: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
     let meter: NIOLockedValueBox<RefillMeter> = NIOLockedValueBox(RefillMeter())
     defer {
       interrupt.leaveToCommand()
@@ -67,6 +68,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     }
     ProgressLine.begin("Rebuilding \(name)", json: false)
     try await operation.run(plan) { progress in
+      if case .setup(.note) = progress { hasNotes.withLockedValue { $0 = true } }
       switch progress {
       // The plan has shown the details of each step.
       case .setup(.applied(let line)) where line.hasPrefix(" "): break
@@ -74,10 +76,10 @@ struct MeshRebuildCommand: AsyncParsableCommand {
       case .refill(let step): meter.withLockedValue { $0.show(step) }
       }
     }
-    say(conclusion(of: plan))
+    say(conclusion(of: plan, hasNotes: hasNotes.withLockedValue { $0 }))
   }
 
-  private func conclusion(of plan: RebuildPlan) -> [String] {
+  private func conclusion(of plan: RebuildPlan, hasNotes: Bool) -> [String] {
     let name: String = plan.region.name
     let moved: [String] = plan.namespaces.filter { ($0.activeRegion ?? name) != name }.map { "\($0.name)" }
     let count: String = Humanize.counted(plan.namespaces.count, "namespace")
@@ -85,9 +87,15 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     let loss: String =
       "Warning: any message that the old \(name) had not replicated is lost. That can affect "
       + "\(exposed.prefix(10).joined(separator: ", "))\(exposed.count > 10 ? " and \(exposed.count - 10) more" : "")."
-    return ["\(name) is open to clients, and has what the other regions store of \(count)."]
-      + (exposed.isEmpty ? [] : [loss])
-      + ["To check the mesh: meridian lag --until-ok"]
+    var lines: [String] = ["\(name) is open to clients, and has \(count) of the mesh."]
+    if hasNotes { lines.append("The notes above say what was not restored or compared.") }
+    lines += Arguments.items(without).map {
+      "Warning: \(name) lacks the messages of \($0) until \($0) returns. If it will not, repeat this with --lost \($0)."
+    }
+    if !exposed.isEmpty { lines.append(loss) }
+    lines.append("To check the mesh: meridian lag --until-ok")
+    lines.append("To see what still differs from the file, run `meridian mesh apply` with --dry-run.")
+    return lines
       + moved.prefix(10).map { "To fail back, if you want to: meridian failover run \($0) --to \(name)" }
   }
 

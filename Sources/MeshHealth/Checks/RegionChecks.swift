@@ -20,7 +20,7 @@ struct RegionChecks {
             remedy: "Query the region directly to see all of them."))
       }
       all += (region.certificates ?? []).map { certificate($0, of: region.name, isCurrent: region.isCurrent) }
-      all += closure(of: region.name) + outage(of: region) + members(of: region.name)
+      all += closure(of: region.name) + emptiness(of: region) + outage(of: region) + members(of: region.name)
     }
     return all
       + lag.silentSources.filter { !$0.description.isEmpty }.map {
@@ -40,6 +40,15 @@ struct RegionChecks {
     guard !stopped.isEmpty else { return [closed] }
     let text: String = "\(region), the active region of \(Humanize.namespaces(stopped)), is closed to clients"
     return [closed, Finding(.outage, .critical, of: subject, text, remedy: closed.remedy, headline: text)]
+  }
+
+  private func emptiness(of region: MeshLag.Region) -> [Finding] {
+    guard Situation(lag: lag).isEmptyAndOpen(region) else { return [] }
+    let stopped: [String] = lag.replicatedNamespaces.filter { lag.activeRegions[$0] == region.name }
+    guard !stopped.isEmpty else { return [] }
+    let text: String = "\(region.name), the active region of \(Humanize.namespaces(stopped)), has lost its data"
+    let remedy: String = RepairCommand.rebuilding(region.name)
+    return [Finding(.outage, .critical, of: .init(region: region.name), text, remedy: remedy, headline: text)]
   }
 
   /// Neither this machine nor another region reaches an active region, and no election will replace it.

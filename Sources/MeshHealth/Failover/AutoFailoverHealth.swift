@@ -165,7 +165,7 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     return lost + silent + empty + unknown
   }
 
-  private var voteless: [String] { withoutVote + reports.filter { $0.isVoteLost == true }.map(\.voter) }
+  var voteless: [String] { withoutVote + reports.filter { $0.isVoteLost == true }.map(\.voter) }
 
   private func voteRemedy(for region: String) -> String {
     VoteRemedy.text(for: region, in: namespace, latest.policy, active: activeRegion)

@@ -18,7 +18,7 @@ struct IncidentFinder {
     var found: [Incident?] = lag.regions.filter { !$0.isCurrent }.map { finder.silence(of: $0) }
     found += Set(lag.autoFailover.compactMap(\.silentWitness)).sorted().map { finder.silence(ofWitness: $0) }
     found += lag.closedRegions.map { finder.closure(of: $0) }
-    found += lag.regions.filter(\.isCurrent).map { finder.emptiness(of: $0) }
+    found += lag.regions.map { finder.emptiness(of: $0) }
     found += lag.regions.map { finder.vote(of: $0.name) }
     found += lag.regions.map { finder.members(of: $0.name) }
     found += lag.regions.filter { $0.isCurrent && !$0.answered }.map { finder.noAnswer(from: $0) }
@@ -54,6 +54,18 @@ struct IncidentFinder {
     findings.with(.quorumState).filter { $0.headline?.hasPrefix("producers") == true }.prefix(3).map(\.remedy)
   }
 
+  private func moves(from region: String) -> [String] {
+    let situation: Situation = Situation(lag: lag)
+    return situation.stranded(in: region).prefix(3).map { (namespace: String, target: String) -> String in
+      let command: String = "meridian failover run \(namespace) --to \(target) --force"
+      return lag.selectors.adapt(
+        situation.lacksMajority(namespace)
+          ? "Too few voters are left for an election. If you are sure that \(region) serves no clients, move the "
+            + "applications and turn automatic failover off: `\(command) --without-majority`."
+          : "If it stays down, move the applications: `\(command)`.")
+    }
+  }
+
   private func report(of region: MeshLag.Region) -> String {
     context.with(.report).first { $0.subject.region == region.name }?.text ?? "\(region.name) has no current report."
   }
@@ -73,11 +85,7 @@ struct IncidentFinder {
       return Incident(all, report(of: region), remedies: [region.httpStatus == nil ? start ?? remedy : remedy, others])
     }
     let age: String = region.ageSeconds.map { " Its last report is \(Humanize.seconds($0)) old." } ?? ""
-    let moves: [String] = Situation(lag: lag).stranded(in: name).prefix(3).map {
-      lag.selectors.adapt(
-        "If it stays down, move the applications: `meridian failover run \($0.namespace) --to \($0.target) --force`.")
-    }
-    let remedies: [String] = [start ?? "Start \(name), or repair its network."] + moves + releases(in: all)
+    let remedies: [String] = [start ?? "Start \(name), or repair its network."] + moves(from: name) + releases(in: all)
     return Incident(
       all, "\(name) is down or cut off.\(age)",
       remedies: remedies + ["If \(name) has lost its data, see docs/guides/rebuild-a-region.md."])
@@ -109,16 +117,12 @@ struct IncidentFinder {
     take { [.loss, .relayedLoss, .doubt, .gap].contains($0.code) && $0.subject.to == region }
   }
 
-  /// A region that has started without its data, and without `--closed`.
   private mutating func emptiness(of region: MeshLag.Region) -> Incident? {
     let name: String = region.name
-    let isRebuilt: Bool =
-      lag.losses.contains { $0.origin == name && $0.missingIn == name } || context.contains { $0.cause == .vote(name) }
-    guard isRebuilt, region.isTruncated != true, lag.routes.contains(where: { $0.to == name }),
-      !lag.routes.contains(where: { $0.from == name })
-    else { return nil }
+    guard Situation(lag: lag).isEmptyAndOpen(region) else { return nil }
     let lacks: [Finding] = takeLacks(of: name)
-    let all: [Finding] = lacks + takeEffects(of: name) + take { $0.cause == .vote(name) }
+    let own: [Finding] = take { $0.cause == .vote(name) || $0.code == .outage && $0.subject.region == name }
+    let all: [Finding] = own + lacks + takeEffects(of: name)
     return Incident(
       all, "\(name) has lost its data, and is open to clients without it.", details: lacks.map(\.text),
       remedies: [RepairCommand.rebuilding(name)] + releases(in: all))

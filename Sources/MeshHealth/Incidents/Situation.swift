@@ -26,14 +26,39 @@ struct Situation {
   /// The namespaces whose applications wait for an operator if `region` is down, each with a region that can take over.
   func stranded(in region: String) -> [(namespace: String, target: String)] {
     lag.replicatedNamespaces.compactMap { namespace -> (namespace: String, target: String)? in
-      guard lag.activeRegions[namespace] == region,
-        !lag.autoFailover.contains(where: {
-          $0.namespace == namespace && $0.mode == .enforcing && !$0.eligibleStandbys.isEmpty
-        }),
-        let target = lag.holders(of: namespace).first(where: isCurrent)
+      guard lag.activeRegions[namespace] == region, heirs(of: namespace).isEmpty,
+        let target = lag.holders(of: namespace).first(where: { isCurrent($0) && !lag.closedRegions.contains($0) })
       else { return nil }
       return (namespace, target)
     }
+  }
+
+  /// Whether a voter besides the active region is gone, so that the loss of the active region causes no election.
+  func lacksMajority(_ namespace: String) -> Bool {
+    guard let election = self.election(of: namespace) else { return false }
+    return election.voters.contains { voter in
+      voter != election.activeRegion
+        && (isSilent(voter) || election.silentWitness == voter || election.voteless.contains(voter))
+    }
+  }
+
+  /// Whether it runs without its data, and was not started with `--closed`.
+  func isEmptyAndOpen(_ region: MeshLag.Region) -> Bool {
+    let name: String = region.name
+    let isRebuilt: Bool =
+      lag.losses.contains { $0.origin == name && $0.missingIn == name }
+      || lag.autoFailover.contains { $0.voteless.contains(name) }
+    return isRebuilt && region.isCurrent && region.isTruncated != true && !lag.closedRegions.contains(name)
+      && lag.routes.contains { $0.to == name } && !lag.routes.contains { $0.from == name }
+  }
+
+  private func election(of namespace: String) -> AutoFailoverHealth? {
+    lag.autoFailover.first { $0.namespace == namespace && $0.mode == .enforcing }
+  }
+
+  /// The standbys that can be elected.
+  private func heirs(of namespace: String) -> [String] {
+    lacksMajority(namespace) ? [] : election(of: namespace)?.eligibleStandbys ?? []
   }
 
   private func isCurrent(_ region: String) -> Bool { lag.regions.contains { $0.name == region && $0.isCurrent } }
@@ -51,9 +76,12 @@ struct Situation {
   }
 
   private func service(of namespace: String) -> Service? {
-    let election: AutoFailoverHealth? = lag.autoFailover.first { $0.namespace == namespace && $0.mode == .enforcing }
+    let election: AutoFailoverHealth? = self.election(of: namespace)
     let active: String? = election?.activeRegion ?? lag.activeRegions[namespace]
-    if let active, isSilent(active) { return .silent(active, heirs: election?.eligibleStandbys ?? []) }
+    if let active, isSilent(active) { return .silent(active, heirs: heirs(of: namespace)) }
+    if let active, lag.regions.contains(where: { $0.name == active && isEmptyAndOpen($0) }) {
+      return .stopped(at: active)
+    }
     if let active, election?.isServed == false || (lag.closedRegions + lag.unwritableRegions).contains(active) {
       return .stopped(at: active)
     }

@@ -127,9 +127,19 @@ package struct FailoverPlan: Encodable, Sendable {
       await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
     let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection, changing: ids.changingPartitions)
       .findings
-    let votes: [Finding] = isForced ? [] : Self.missingVotes(in: survey, of: namespace)
+    let votes: [Finding] = isForced ? Self.missingMajority(of: state) : Self.missingVotes(in: survey, of: namespace)
     findings = (votes + situation.findings + checks.flatMap(\.findings) + renumbering + addressing.findings).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
+  }
+
+  private static func missingMajority(of target: FailoverState) -> [Finding] {
+    guard let auto = target.auto, auto.needsLease, auto.silentVoters.count > 1 else { return [] }
+    return [
+      Finding(
+        .vote, .notice, of: .init(region: target.region),
+        "no other voter answers \(target.region), so it cannot be elected",
+        remedy: "If both are lost, the failover needs --without-majority, which turns automatic failover off.")
+    ]
   }
 
   private static func missingVotes(in survey: FailoverSurvey, of namespace: NamespaceName) -> [Finding] {

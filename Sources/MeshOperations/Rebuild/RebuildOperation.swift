@@ -57,8 +57,8 @@ package struct RebuildOperation: MeshOperation {
       guard let reason = members.failures[name] else { continue }
       throw MeshError(lines: [
         reason,
-        "If \(name) is permanently lost, add --lost \(name). To rebuild without it, add --without \(name). "
-          + "Either way, messages that only \(name) has may become gaps.",
+        "If \(name) has lost its data, add --lost \(name): the other regions then send its messages too.",
+        "If it will return, wait for it, or add --without \(name): \(target) then lacks its messages until it returns.",
       ])
     }
     let survivors: [RegionClient] = members.clients.filter {
@@ -81,7 +81,10 @@ package struct RebuildOperation: MeshOperation {
         // Voting regions replicate in all directions, whatever an old file says.
         try await apply(
           .afterMessages(narrows: namespace.isNew && !namespace.hasElections), of: namespace.name, progress)
-        if namespace.hasElections { try await restoreVote(on: namespace.name, regions, progress) }
+        // Without a vote, even an open region is not elected, and health reports that.
+        if namespace.hasElections, !plan.hasNewAuthority {
+          try await restoreVote(on: namespace.name, regions, progress)
+        }
       } catch {
         errors += ["\(namespace.name) is not finished:"] + ((error as? MeshError)?.lines ?? ["\(error)"])
       }
@@ -90,16 +93,17 @@ package struct RebuildOperation: MeshOperation {
     opening.ignored = absent.lost + absent.omitted
     let closure: RegionOpening.Plan = try await opening.plan()
     if errors.isEmpty { errors = closure.findings.map(\.text) }
-    if errors.isEmpty, plan.hasNewAuthority {
+    if plan.hasNewAuthority {
       let example: String = plan.namespaces.first.map { " \($0.name)" } ?? ""
-      errors = [
-        "\(target) is refilled, but applications do not trust its new CA.",
+      errors += [
+        "Applications do not trust the new CA of \(target).",
         "Give them and HAProxy the trust file that `meridian failover client-config\(example)` writes now.",
       ]
     }
     guard errors.isEmpty else {
       let state: String = closure.isClosed ? "\(target) stays closed to clients. " : ""
-      throw MeshError(lines: errors + ["\(state)Repeat the command to finish the rebuild."])
+      throw MeshError(
+        lines: errors + ["\(state)Repeat the command to finish the rebuild. If it stops again, run `meridian doctor`."])
     }
     try await opening.run(closure) { _ in }
     if closure.isClosed { progress(.setup(.applied("\(target): opened to clients"))) }
@@ -150,7 +154,8 @@ package struct RebuildOperation: MeshOperation {
     let status: AutoFailoverStatus = await run.voters.status()
     if let own = status.voters[target], own.isVoteLost != true { return }
     guard status.unreachable.isEmpty else {
-      throw MeshError(lines: ["both other voters must answer before \(target) gets its vote"] + status.reasons)
+      let next: String = "If the active region has lost its data too, rebuild that region first."
+      throw MeshError(lines: ["both other voters must answer before \(target) gets its vote"] + status.reasons + [next])
     }
     for note in try await mesh.audit(name, in: target) { progress(.setup(.note(note))) }
     try await AutoFailoverRun(voters: run.voters, stepTimeout: min(stallTimeout, .seconds(60))).rejoin(target)

@@ -105,10 +105,13 @@ package struct RebuildPlan: OperationPlan {
       if state.copy?.isInDoubt != true { return namespace }
     }
     guard ![namespace.activeRegion, survey.home.region, survey.home.transition?.to].contains(region.name) else {
-      let heir: String = survey.auto?.eligibleStandbys.first ?? known.first?.region ?? "REGION"
+      let eligible: String? = survey.auto?.eligibleStandbys.first { survey.states[$0] != nil }
+      let heir: String = eligible ?? known.first?.region ?? "REGION"
+      let isAlone: Bool = survey.states[heir]?.auto.map { $0.needsLease && $0.silentVoters.count > 1 } == true
       throw MeshError(lines: [
         "\(region.name) is still the active region of \(namespace.name), so nothing was changed",
-        "If it has lost its data, first move the namespace: meridian failover run \(namespace.name) --to \(heir) --force",
+        "If it has lost its data, first move the namespace: meridian failover run \(namespace.name) --to \(heir) --force"
+          + (isAlone ? " --without-majority" : ""),
       ])
     }
     namespace.refill = request
