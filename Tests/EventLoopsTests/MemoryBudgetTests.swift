@@ -68,7 +68,10 @@ struct MemoryBudgetTests {
       _ = fill(share)
       share.wait(for: entry) { order.withLockedValue { $0.append("loud") } }
     }
+    let others = (0..<10).map { fill(budget.share(of: "other\($0)/a")) }
+    #expect(others.prefix(3) == [1, 1, 1], "the loud tenant has left them a reserve")
     budget.share(of: "quiet/a").wait(for: entry) { order.withLockedValue { $0.append("quiet") } }
+    #expect(order.withLockedValue { $0 }.isEmpty)
     shares[1].charge(-entry)
     #expect(order.withLockedValue { $0 } == ["quiet"])
   }

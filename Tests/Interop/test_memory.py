@@ -7,6 +7,7 @@ from auto_drills import TIMEOUT, AutoDrill, Voters
 from memory_load import create_namespace, peak_memory, producers, publish_at_once, slow_consumers, stall_in_mid_frame
 from meridian import eventually
 from test_overload import metric, running
+from wire import send
 
 READS = "meridian_read_memory_bytes"
 MEGABYTE = 1_000_000
@@ -55,6 +56,29 @@ def test_simultaneous_large_publishes_wait_for_memory(tmp_path):
         assert peak_memory(region) - before < 140 * MEGABYTE
         stored = [region.admin("GET", f"persistent/public/default/t{n}/stats")["msgInCounter"] for n in range(4)]
         assert stored == [25] * 4
+
+
+def test_large_messages_of_a_throttled_topic_do_not_stop_other_topics(tmp_path):
+    with running(tmp_path, memoryBudgetMB=96) as (region, client):
+        create_namespace(region, "quiet")
+        slow = client.create_producer("slow")
+        region.admin("POST", "persistent/public/default/slow/publishRate", {"publishThrottlingRateInByte": 1000})
+        wires = producers(region, ["public/default/slow"] * 14)
+        slow.send(bytes(MEGABYTE))
+        for wire in wires:
+            wire.socket.setblocking(False)
+        rests = {wire: send(bytes(MEGABYTE)) for wire in wires}
+
+        def is_full():
+            for wire in wires:
+                with contextlib.suppress(BlockingIOError):
+                    rests[wire] = rests[wire][wire.socket.send(rests[wire]) :]
+            return metric(region, "meridian_unstored_bytes") > 8 * MEGABYTE
+
+        eventually(is_full)
+        # On the connection of a throttled producer.
+        for topic in ("public/default/other", "quiet/data/t"):
+            client.create_producer(topic).send(os.urandom(MEGABYTE))
 
 
 def test_stalled_uploads_are_closed_and_cause_no_failover(tmp_path):

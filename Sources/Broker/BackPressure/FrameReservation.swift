@@ -1,20 +1,19 @@
 import EventLoops
 import Telemetry
+import Topics
 
 /// The memory of the large frame that one client is sending. The connection is not read until the frame has its memory,
 /// which returns when its message is stored. Used on the session's loop.
 struct FrameReservation {
   struct State {
     fileprivate var reservation: MemoryBudget.Reservation?
-    /// The share of the first namespace that the connection publishes to.
-    fileprivate var share: MemoryBudget.Share?
-    /// A replication stream is bounded by its window, and its connection can carry votes.
-    fileprivate var carriesReplication: Bool = false
     fileprivate var isWatched: Bool = false
     /// Whether the same frame has been incomplete, and the connection has been read, since the watch began.
     fileprivate var isSuspect: Bool = false
   }
 
+  /// Ordinary batches never wait.
+  private static let largestSmallFrame: Int = 256 << 10
   /// A sender that delivers less than `leastProgress` bytes in this time has stalled.
   private static let stallTime: TimeAmount = .seconds(5)
   private static let leastProgress: Int = 16 << 10
@@ -31,18 +30,11 @@ struct FrameReservation {
 
   init(_ session: ClientSession) { self.session = session }
 
-  func noteProducer(in namespace: String, isReplicator: Bool) {
-    if isReplicator { state.carriesReplication = true }
-    if state.share == nil { state.share = budget.share(of: namespace) }
-  }
-
   /// The first bytes of a frame have arrived, or more of them.
-  func reserve(frameSize size: Int) {
-    guard state.reservation == nil, size > min(MemoryBudget.smallPiece, budget.limit / 8), !state.carriesReplication,
-      !session.isClosed, session.client != nil || !session.doorkeeper.settings.authenticates,
-      session.linkSignaller == nil || (try? session.replicatorAdmission.provenRegion()) == nil
+  func reserve(frameSize size: Int, producerID: @autoclosure () -> UInt64?) {
+    guard size > min(Self.largestSmallFrame, budget.limit / 8), state.reservation == nil, !isExempt,
+      let share: MemoryBudget.Share = share(of: producerID())
     else { return }
-    let share: MemoryBudget.Share = state.share ?? budget.common
     guard !share.take(size) else { return begin(MemoryBudget.Reservation(taken: size, from: share)) }
     session.shutGate(.memory)
     share.wait(for: size) { [session] in
@@ -63,6 +55,20 @@ struct FrameReservation {
 
   /// A connection that the broker does not read cannot make progress.
   func notePause() { state.isSuspect = false }
+
+  /// A link can carry votes, and its windows bound it. A client that has not authenticated has a limit of its own.
+  private var isExempt: Bool {
+    session.isClosed || session.client == nil && session.doorkeeper.settings.authenticates
+      || session.linkSignaller != nil && (try? session.replicatorAdmission.provenRegion()) != nil
+  }
+
+  /// Each topic has its own, so that the messages of a throttled one do not stop the others. Nil for replication.
+  private func share(of producerID: UInt64?) -> MemoryBudget.Share? {
+    guard let producerID, case .open(_, let topic, let producer, _) = session.producers[producerID] else {
+      return budget.common
+    }
+    return producer.kind.isReplicator ? nil : budget.share(of: "\(topic.name.namespace)/\(topic.name.partitionedTopic)")
+  }
 
   private func begin(_ reservation: MemoryBudget.Reservation) {
     state.reservation = reservation

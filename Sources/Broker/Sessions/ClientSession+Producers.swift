@@ -176,7 +176,6 @@ extension ClientSession {
         abandon(grant.producer, of: topic)
         return
       }
-      FrameReservation(self).noteProducer(in: namespace.description, isReplicator: grant.producer.kind.isReplicator)
       if publishedNamespaces.first == nil { publishedNamespaces.first = namespace }
       if publishedNamespaces.first != namespace { publishedNamespaces.areSeveral = true }
       producers[spec.producerID] = .open(life: spec.life, topic, grant.producer, outbox(for: topic.eventLoop))

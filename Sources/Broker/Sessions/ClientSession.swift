@@ -187,7 +187,9 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
           try frames.hand(to: self)
           if let reservation { sends?.reservation = reservation }
         }
-        if let size: Int = decoder.partialFrameSize { FrameReservation(self).reserve(frameSize: size) }
+        if let size: Int = decoder.partialFrameSize {
+          FrameReservation(self).reserve(frameSize: size, producerID: decoder.partialFrameProducer)
+        }
       } catch {
         held = []
         if case PulsarWireError.frameTooLarge = error { Limit.frameSize.reached() }

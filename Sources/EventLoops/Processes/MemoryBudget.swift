@@ -5,7 +5,7 @@ import Queues
 /// Holders take large pieces only from the first quarter. Stalled holders can use that up, but then each further one keeps
 /// just a small piece, so the rest lasts for thousands. A tenant leaves an eighth of what it holds free for the others, so
 /// a lone tenant can reach the limit, and all together an eighth more. Beyond that, a namespace that holds next to nothing
-/// gets one piece, up to half the limit in all. Freed memory goes to the tenant that holds the least.
+/// gets one piece, up to a quarter more, and such a tenant up to a half more. Freed memory goes to the tenant that holds the least.
 package final class MemoryBudget: Sendable {
   /// One namespace's access to the budget.
   package struct Share: Sendable {
@@ -107,7 +107,7 @@ package final class MemoryBudget: Sendable {
   /// For the work of no namespace, which counts as one tenant.
   package var common: Share { Share(budget: self, account: ownerless) }
 
-  /// - Parameter namespace: `TENANT/NAMESPACE`.
+  /// - Parameter namespace: `TENANT/NAMESPACE`, or any other name that begins with `TENANT/`.
   package func share(of namespace: String) -> Share {
     state.withLockedValue { state in
       let tenant: Account = state.account(String(namespace.prefix { $0 != "/" }), in: nil)
@@ -126,7 +126,8 @@ package final class MemoryBudget: Sendable {
     let total: Int = used.load(ordering: .sequentiallyConsistent)
     if bytes <= Self.smallPiece / 4, total < limit + limit / 8 { return true }
     let counted: Int = min(bytes, limit / 8)
-    if account.own <= little, total + counted < limit + limit / 2 { return true }
+    let reserve: Int = account.ofTenant <= little ? limit / 2 : limit / 4
+    if account.own <= little, total + counted < limit + reserve { return true }
     return account.ofTenant + bytes <= little
   }
 

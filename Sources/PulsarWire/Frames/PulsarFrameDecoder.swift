@@ -30,6 +30,14 @@ public struct PulsarFrameDecoder: Sendable {
   var hasPartialFrame: Bool { partial.readableBytes > 0 }
   /// The size of the frame whose front has arrived, if that is known.
   package var partialFrameSize: Int? { try? frameSize(partial) }
+  /// The producer of that frame, if it is a SEND whose command has arrived.
+  package var partialFrameProducer: UInt64? {
+    guard let size: UInt32 = partial.getInteger(at: partial.readerIndex + 4), size <= 256,
+      8 + Int(size) <= partial.readableBytes,
+      case .send(let send)? = try? PulsarCommand.decodeCold(partial.subslice(8..<8 + Int(size)))
+    else { return nil }
+    return send.producerID
+  }
 
   /// Gives back the bytes after the frames that were returned last, to be fed again later.
   package mutating func takeUnread() -> ByteBuffer { exchange(&unread, with: ByteBuffer()) }
