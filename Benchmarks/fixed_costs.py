@@ -14,6 +14,7 @@ import tempfile
 import time
 import urllib.request
 from pathlib import Path
+from typing import Any
 
 from counts import free_port, run, until
 
@@ -55,7 +56,7 @@ class Region:
         self.process.terminate()
         self.process.wait()
 
-    def get(self, path: str) -> dict:
+    def get(self, path: str) -> Any:
         with urllib.request.urlopen(f"{self.admin}/admin/v2/{path}", timeout=30) as answer:
             return json.load(answer)
 
@@ -76,13 +77,13 @@ def message_allocations(binary: str, work: Path) -> float:
     run(binary, "certs", "create-ca", "--dir", work / "certs")
     with contextlib.ExitStack() as stack:
 
-        def start(*arguments: object) -> subprocess.Popen:
+        def start(*arguments: object) -> "subprocess.Popen[bytes]":
             client = stack.enter_context(subprocess.Popen([binary, *map(str, arguments)], stdout=subprocess.DEVNULL))
             stack.callback(client.kill)
             return client
 
         def delivered() -> int:
-            return eu.get(f"persistent/{TOPIC}/stats")["msgOutCounter"]
+            return int(eu.get(f"persistent/{TOPIC}/stats")["msgOutCounter"])
 
         us, eu = regions = [stack.enter_context(contextlib.closing(Region(binary, n, work))) for n in ("us", "eu")]
         until(lambda: all(region.get("clusters") for region in regions), "the regions")
