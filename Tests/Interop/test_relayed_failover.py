@@ -34,5 +34,7 @@ def test_an_application_moves_between_spokes(tmp_path):
         assert verify(NAMESPACE, **sites.environment)["comparedMessages"] == 6
 
         deletion = sites.run("topics", "delete", TOPIC, "--all-regions", "--force", "--json", "--context", "eu")
+        # On a slow machine, progress on standard error comes first.
+        deletion = deletion[deletion.index("{") :]
         assert [region["state"] for region in json.loads(deletion)["regions"]] == ["deleted"] * 3
         assert [site.admin("GET", f"persistent/{NAMESPACE}") for site in sites.all] == [[]] * 3
