@@ -89,7 +89,7 @@ package final class MemoryBudget: Sendable {
   package static let smallPiece: Int = 32 << 10
 
   package let limit: Int
-  /// Whoever holds less than this is a light user.
+  /// A namespace or tenant that holds at most this many bytes is a light user.
   private let little: Int
   private let used: ManagedAtomic<Int> = ManagedAtomic(0)
   private let isAwaited: ManagedAtomic<Bool> = ManagedAtomic(false)

@@ -17,7 +17,7 @@ package struct Deliveries: Sendable {
 
   var isEmpty: Bool { entries.isEmpty }
 
-  /// The bytes that whoever keeps the batch must count.
+  /// The bytes that the holder of the batch must count against the budget.
   package var unsharedBytes: Int { max(0, shared.reduce(bytes) { $0 - $1.entry.payload.readableBytes }) }
 
   mutating func append(_ large: SharedEntry, _ facts: EntryFacts, messages: Int, redeliveryCount: UInt32 = 0) {
