@@ -265,6 +265,23 @@ def test_the_printed_python_schema_fails_instead_of_guessing(mesh, apps, tmp_pat
         late.receive(20_000).value()
 
 
+def test_a_backlog_whose_schema_was_removed_does_not_block_the_link(mesh, apps):
+    space = namespace(mesh, "removed")
+    topic = f"{space}/orders"
+    assert upload(mesh, "us", topic, NEW) == [0]
+    eventually(lambda: history(mesh, "eu", topic) == {0: NEW})
+    consumer = apps.consumer("python", mesh.url("eu"), topic)
+    mesh.wan("us", "eu", "--cut")
+    try:
+        producer = apps.client(mesh.url("us")).create_producer(topic, schema=AvroSchema(None, NEW))
+        producer.send({"id": 0, "cents": 700})
+        producer.close()
+        mesh.admin("us", "DELETE", f"schemas/{topic}/schema?force=true")
+    finally:
+        mesh.wan("us", "eu", "--heal")
+    apps.expect([consumer], 1, "700")
+
+
 def test_a_topic_that_was_deleted_everywhere_starts_at_version_0(mesh):
     topic = f"{mesh.namespace}/again"
     mesh.admin("us", "PUT", f"persistent/{topic}")

@@ -184,10 +184,15 @@ extension Link {
       return try await topic.schema(version: bytes)
     }
     .flatMap { [self] schema -> EventLoopFuture<ByteBuffer> in
-      guard let schema else {
+      if let schema { return register(schema, of: topic.name, on: connection) }
+      guard sendsHistory else {
         return loop.makeFailedFuture(LinkError("the message's schema was deleted in this region"))
       }
-      return register(schema, of: topic.name, on: connection)
+      // These regions share their numbers. Waiting for a definition that is gone would block every later message.
+      logger.warning(
+        "replicating messages whose schema this region no longer has",
+        metadata: ["topic": "\(topic.name)", "version": "\(Self.number(of: bytes))", "to": "\(remote)"])
+      return loop.makeSucceededFuture(version)
     }
     .flatMapError {
       loop.makeFailedFuture(LinkError("failed to register schema version \(Self.number(of: bytes)): \($0)"))
