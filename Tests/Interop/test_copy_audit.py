@@ -131,6 +131,26 @@ def test_a_restored_active_region_yields_and_is_repaired(voters):
         assert_complete(drill, "us")
 
 
+@pytest.mark.parametrize("active", ["us", "eu"])
+def test_a_restored_vote_that_the_others_have_deleted_can_be_disabled(voters, active):
+    with AutoDrill(voters, "vote", "") as drill:
+        publish(drill, "t", range(10))
+        take_snapshot(voters.us)
+        drill.await_settled("us")
+        drill.disable()
+        drill.cli("failover run", f"--to={active} --yes")
+        restore_snapshot(voters.us)
+        await_lag(drill, "serves no clients. Run `meridian failover auto disable")
+        drill.disable()
+        eventually(lambda: [name for name in voters.regions if drill.is_active(name)] == [active], TIMEOUT)
+        publish(drill, "t", range(10, 20), active)
+        drill.await_ok()
+        drill.cli("failover auto enable", f"--active={active} --witness={WITNESS} --yes")
+        drill.await_settled(active)
+        with drill.killed(active):
+            assert_backlog(drill, "eu" if active == "us" else "us", "t", range(20))
+
+
 def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
     with AutoDrill(voters, "discards", "") as drill:
         publish(drill, "t", range(30))

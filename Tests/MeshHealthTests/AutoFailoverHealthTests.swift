@@ -103,6 +103,24 @@ import Testing
     }
   }
 
+  @Test func theOnlyVoteIsNotBlamedOnALink() {
+    var restored = statuses { $0.leaseLeftMs = 0 }
+    restored[1].votes = nil
+    let found = AutoFailoverHealth.all(in: restored).flatMap(\.findings).atLeast(.critical)
+    #expect(found.map { $0.remedy.hasPrefix("Run `meridian failover auto disable a/b`") } == [true])
+  }
+
+  @Test func aHandoverThatNobodyTakesIsCritical() {
+    func handingOver(secondsAgo: Int64) -> [RegionStatus] {
+      statuses {
+        ($0.leaseLeftMs, $0.successor) = (0, "eu")
+        $0.decisions = [decision(.handingOver(to: "eu", .sickness), secondsAgo: secondsAgo)]
+      }
+    }
+    #expect(lag(handingOver(secondsAgo: 5)).verdict() == .ok)
+    expect(.critical, "us has no lease", handingOver(secondsAgo: 31))
+  }
+
   @Test func anObservedDecisionWarnsForTenMinutes() {
     func observing(secondsAgo: Int64) -> [RegionStatus] {
       statuses {

@@ -25,7 +25,7 @@ package enum AutoFailoverMetrics {
     var samples: [MetricSample] = [
       sample("meridian_auto_failover_without_standby", count { $0.eligibleStandbys.isEmpty }),
       sample("meridian_auto_failover_not_ready", count { VoterReport($0, nowMs: nowMs).hasProblem }),
-      sample("meridian_auto_failover_without_lease", count(\.lacksLease)),
+      sample("meridian_auto_failover_without_lease", count { VoterReport($0, nowMs: nowMs).lacksLease }),
       sample("meridian_auto_failover_damped", count { $0.dampedForMs > 0 }),
       sample("meridian_auto_failover_takeover_seconds", Double(takeoverMs) / 1000),
       sample("meridian_auto_failover_last_timestamp_seconds", lastAutomatic("promoted")),

@@ -135,7 +135,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     return [
       finding(
         .critical, "the active region \(activeRegion) has no lease, so it serves no clients",
-        remedy: "Restore its link to one of the other voters. See \(status).")
+        remedy: hasOnlyVote
+          ? voteRemedy(for: activeRegion) : "Restore its link to one of the other voters. See \(status).")
     ]
   }
 
@@ -168,12 +169,18 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   var voteless: [String] { withoutVote + reports.filter { $0.isVoteLost == true }.map(\.voter) }
 
   private func voteRemedy(for region: String) -> String {
-    VoteRemedy.text(for: region, in: namespace, latest.policy, active: activeRegion)
+    VoteRemedy.text(for: hasOnlyVote ? activeRegion : region, in: namespace, latest.policy, active: activeRegion)
+  }
+
+  private var lacksVotes: Bool { latest.policy.regions.allSatisfy { $0 == activeRegion || voteless.contains($0) } }
+
+  /// Whether the other voters answer and cannot vote, as after a restore of votes that they have deleted.
+  private var hasOnlyVote: Bool {
+    lacksVotes && silentWitness == nil && reports.contains { $0.voter == activeRegion && $0.lacksLease }
   }
 
   private var readiness: [Finding] {
     var all: [Finding] = []
-    let lacksVotes: Bool = latest.policy.regions.allSatisfy { $0 == activeRegion || voteless.contains($0) }
     if eligibleStandbys.isEmpty, !lacksVotes {
       all.append(
         finding(

@@ -20,6 +20,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
   }
 
   private static let keptDecisions: Int = 3
+  private static let handoverSeconds: Double = 30
   private static let overlapSeconds: Double = 3600
   private static let keptDecisionSeconds: Double = 86_400
 
@@ -32,7 +33,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
   let eligibleStandbys: [String]
   let silentVoters: [String]
   /// True if this is the active region, and its clients wait for a lease.
-  let lacksLease: Bool
+  package let lacksLease: Bool
   let dampedSeconds: Double
   let takeover: Takeover?
   let decisions: [Decision]
@@ -60,7 +61,11 @@ package struct VoterReport: Codable, Sendable, Equatable {
     func age(_ atMs: Int64) -> Double { max(0, Double(nowMs) - Double(atMs)) / 1000 }
     (namespace, voter, policy, activeRegion) = (state.namespace, state.voter, state.policy, state.activeRegion)
     (term, revision, eligibleStandbys) = (state.term, state.revision, state.eligibleStandbys)
-    (silentVoters, lacksLease) = (state.silentVoters, isLive && state.lacksLease)
+    // A region that has handed over serves no more, whether or not its successor wins.
+    let isUnsucceeded: Bool =
+      state.voter == state.activeRegion && state.needsLease && state.successor != nil
+      && !state.decisions.contains { $0.kind == "handingOver" && age($0.atMs) < Self.handoverSeconds }
+    (silentVoters, lacksLease) = (state.silentVoters, isLive && (state.lacksLease || isUnsucceeded))
     (self.isLive, isDisabled, dampedSeconds) = (isLive, state.isDisabled, Double(state.dampedForMs / 1000))
     isVoteLost = state.isVoteLost
     (sickVoters, readiness) = (state.sickVoters, state.readiness)

@@ -137,8 +137,11 @@ struct AutoFailoverRun: Sendable {
         return nil
       }
       let holder: AutoFailoverState? = status.voters[latest.activeRegion]
-      // It may take another region for the active one, and would then refuse a new policy.
-      if let holder, holder.isVoteLost == true, !latest.isDisabled {
+      // With a lost vote, it may take another region for the active one, and would then refuse a new policy. With the only
+      // vote, as after a restore, nobody could confirm the change, but nobody could be elected either.
+      let isAlone: Bool =
+        latest.policy.voters.count { status.withoutVote.contains($0) || status.voters[$0]?.isVoteLost == true } == 2
+      if let holder, holder.isVoteLost == true || isAlone, !latest.isDisabled {
         let answer: AutoFailoverAnswer = try await voters.send(AutoFailoverOrder(.overrule), to: holder.voter)
         return "\(holder.voter): \(answer.refusal ?? "the change is not confirmed")"
       }
