@@ -6,6 +6,10 @@ public enum LedgerNumbers {
   public static let incarnation = "/region/incarnation"
   /// Up to where the numbers go of a region that follows ledgers of an earlier life.
   private static let followed = "/region/ledger-numbers"
+  /// When the numbers began to rise with time, in seconds since 1970.
+  private static let clock: String = "/region/ledger-clock"
+  /// Time then uses half of a region's numbers in 17 years, and no more after that.
+  private static let numbersPerSecond: Int64 = 8
   private static let sequence = "ledger-id"
   private static let bits: Int64 = 33
   /// Numbers are below.
@@ -28,6 +32,18 @@ public enum LedgerNumbers {
   /// Has all later ledgers of the region get its own numbers.
   public static func begin(incarnation: UInt64, in store: any MetadataStore) async throws {
     try await store.raiseSequence(sequence, to: range(incarnation: incarnation).lowerBound)
+  }
+
+  /// Skips numbers in proportion to the region's age. A region that starts from a copy of its disks does not know that, and
+  /// would otherwise give new messages the positions of lost ones, which other regions still have.
+  package static func skipPast(nowMs: Int64, incarnation: UInt64, in store: any MetadataStore) async throws {
+    guard let begun = try await number(clock, in: store) else {
+      try await store.update(clock) { $0?.value ?? Array("\(max(nowMs, 0) / 1000)".utf8) }
+      return
+    }
+    let age: Int64 = min(max(nowMs / 1000, 0) - Int64(clamping: begun), (1 << (bits - 1)) / numbersPerSecond)
+    guard age > 0 else { return }
+    try await store.raiseSequence(sequence, to: range(incarnation: incarnation).lowerBound + age * numbersPerSecond)
   }
 
   /// Has all later ledgers of the region get higher numbers than this one, which belongs to one of its topics.

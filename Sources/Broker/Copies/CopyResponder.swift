@@ -104,10 +104,10 @@ extension CopyResponder: RestoreInquiry {
     } catch is CopyCall.Unsupported { return false }
   }
 
-  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, heldBy region: String) async throws {
+  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, isHole: Bool, heldBy region: String) async throws {
     _ = try await isRestored(region, in: topic.namespace)
     try await broker.policies.updateCopy(of: topic.namespace) {
-      if $0.isRestored { $0.add(Shortfall(.rolledBack, in: topic, last: entry), heldBy: region) }
+      if isHole || $0.isRestored { $0.add(Shortfall(.rolledBack, in: topic, last: entry), heldBy: region) }
     }
   }
 }

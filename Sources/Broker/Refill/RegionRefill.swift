@@ -16,6 +16,9 @@ package struct RegionRefill: RefillSite {
     var state: RefillState = try await confirmedState(of: namespace)
     if broker.policies.cachedPolicies(for: namespace)?.protection != nil { state.isProtected = true }
     state.refilled = broker.policies.cachedPolicies(for: namespace)?.refilled
+    state.lacking = broker.policies.cachedPolicies(for: namespace)?.copyRecord?.shortfalls.mapValues {
+      $0.open.filter { [.rolledBack, .different, .history].contains($0.kind) }.map(\.topic)
+    }
     let home: NamespaceHome = broker.resolver.home(of: namespace)
     (state.epoch, state.activeRegion, state.followsVerdicts) = (home.epoch, home.region, true)
     guard target != broker.policies.localCluster else { return state }
@@ -64,6 +67,13 @@ package struct RegionRefill: RefillSite {
   {
     guard incarnation.map({ UInt64($0) != nil }) != false else {
       throw PolicyError(.badRequest, "Invalid incarnation: expected a decimal number")
+    }
+    if incarnation == nil, let order = try await broker.policies.policies(for: namespace).refill, order.id == id,
+      order.purpose == .refill, order.region == broker.policies.localCluster
+    {
+      let sources: Set<String> = broker.resolver.destinations(of: namespace).intersection(order.sources)
+      let topic: TopicName? = try order.topic.map { try TopicName($0) }
+      try await broker.policies.updateCopy(of: namespace) { $0.noteCancelledRefill(of: topic, from: sources) }
     }
     try await broker.policies.updateNamespace(namespace) { policies in
       guard let order = policies.refill, order.id == id else { return }

@@ -3,6 +3,14 @@ import EventLoops
 /// Whether this region may lack acknowledged messages of a namespace that another region still needs (R23). A value
 /// without I/O. The names are stored, and on the wire.
 package struct CopyRecord: Codable, Hashable, Sendable {
+  /// A refill that has ended without a comparison.
+  private struct Cancellation: Codable, Hashable, Sendable {
+    /// Nil for the whole namespace.
+    var topic: TopicName?
+    /// The sources that have not audited the copy since.
+    var peers: [String]
+  }
+
   private static let mostLostRuns: Int = 4
 
   /// Changes with everything else. A comparison counts only if it began at the current revision.
@@ -19,6 +27,7 @@ package struct CopyRecord: Codable, Hashable, Sendable {
   package var restoredAtMs: Int64?
   /// Each peer reveals the same restore.
   private var lostRuns: [Int64] = []
+  private var cancelled: Cancellation?
 
   package init() {}
 
@@ -38,6 +47,20 @@ package struct CopyRecord: Codable, Hashable, Sendable {
 
   package mutating func awaitComparison(with peers: Set<String>) { awaits = peers.union(awaits).sorted() }
 
+  /// - Parameter topic: nil for the whole namespace.
+  package mutating func noteCancelledRefill(of topic: TopicName?, from sources: Set<String>) {
+    guard !sources.isEmpty else { return }
+    cancelled = Cancellation(
+      topic: cancelled == nil || cancelled?.topic == topic ? topic : nil,
+      peers: sources.union(cancelled?.peers ?? []).sorted())
+    awaitComparison(with: sources)
+  }
+
+  /// Whether the copy of a topic may end in the middle of its history.
+  package func hasCancelledRefill(of name: TopicName) -> Bool {
+    cancelled.map { $0.topic == nil || $0.topic == name || $0.topic == name.partitionedTopic } ?? false
+  }
+
   package mutating func add(_ shortfall: Shortfall, heldBy peer: String) {
     shortfalls[peer, default: Shortfalls()].track(shortfall)
   }
@@ -52,6 +75,8 @@ package struct CopyRecord: Codable, Hashable, Sendable {
     shortfalls[peer] = next.isEmpty ? nil : next
     if isWhole, !next.hasLoss { awaits.removeAll { $0 == peer } }
     if !isInDoubt { restoredInEpoch = nil }
+    if isWhole { cancelled?.peers.removeAll { $0 == peer } }
+    if cancelled?.peers.isEmpty == true { cancelled = nil }
   }
 
   /// A refill has read the copies of `peers`.
@@ -74,13 +99,15 @@ package struct CopyRecord: Codable, Hashable, Sendable {
     }
     // One topic says nothing about the rest of a restored copy.
     if topic != nil, before.isRestored { (awaits, restoredInEpoch) = (before.awaits, before.restoredInEpoch) }
+    cancelled = topic == nil || topic == before.cancelled?.topic ? nil : before.cancelled
+    awaitComparison(with: Set(cancelled?.peers ?? []))
   }
 
   /// The region no longer sends the namespace here, or cannot compare.
   package mutating func forget(_ peer: String) { replace(with: Shortfalls(), isWhole: true, by: peer) }
 
   package mutating func acceptLoss() {
-    (awaits, restoredInEpoch) = ([], nil)
+    (awaits, restoredInEpoch, cancelled) = ([], nil, nil)
     for peer in shortfalls.keys { shortfalls[peer]?.accept() }
   }
 }

@@ -44,9 +44,11 @@ package struct Shortfall: Codable, Hashable, Sendable {
   /// The last missing entry. The other region's watermark can move past it.
   package let last: Entry?
   package var isAccepted: Bool = false
+  /// The region that published the messages, if the namespace is no longer replicated there.
+  package let formerRegion: String?
 
-  package init(_ kind: Kind, in topic: TopicName, last: Entry? = nil) {
-    (self.topic, self.kind, self.last) = (topic, kind, last)
+  package init(_ kind: Kind, in topic: TopicName, last: Entry? = nil, formerRegion: String? = nil) {
+    (self.topic, self.kind, self.last, self.formerRegion) = (topic, kind, last, formerRegion)
   }
 }
 

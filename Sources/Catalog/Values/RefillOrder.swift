@@ -33,6 +33,8 @@ public struct RefillOrder: Codable, Hashable, Sendable {
   package var voidTransactions: TransactionRanges?
   /// Those that it shows, although a source hides them.
   package var committedTransactions: TransactionRanges?
+  /// True if a copy is replaced although it has messages that cannot be replicated.
+  package var abandonsUnsendable: Bool?
 
   /// An order of its parts.
   public init(

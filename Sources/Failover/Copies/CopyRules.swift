@@ -68,16 +68,33 @@ package struct CopyRules {
       // A clock that was set back looks the same.
       case .reused: guard record.isRestored || entry == earlier?.last else { continue }
       // A refill leaves out entries that no consumer gets, so only reading can judge it.
-      case .earlier(let isRefilled): guard !isRefilled, entry.storedAtMs > record.refilledAtMs ?? .min else { continue }
+      case .earlier(let isRefilled):
+        let isCut: Bool = record.hasCancelledRefill(of: theirs.topic) || isOpen(.rolledBack) && entry == earlier?.last
+        guard isCut || !isRefilled && entry.storedAtMs > record.refilledAtMs ?? .min else { continue }
       case .missing: break
       }
       return Shortfall(own == nil && !record.isRestored ? .deleted : .rolledBack, in: theirs.topic, last: entry)
     }
-    // Region lists also leave such a watermark behind, so it counts only after a restore or without the topic.
+    if isNeeded, let region = missingFormerRegion { return Shortfall(.history, in: theirs.topic, formerRegion: region) }
+    // Region lists also leave such a watermark behind, so it counts only after damage or without the topic.
+    let isDamaged: Bool = record.isRestored || record.hasCancelledRefill(of: theirs.topic) || isOpen(.history)
     let isGone: Bool = own == nil && theirs.knowsCopy && !theirs.allowsDeletion
     let lacksHistory: Bool = theirs.history.contains { isRetained($1) && ownHistory[$0] ?? .earliest < $1.position }
-    guard isNeeded, lacksHistory, record.isRestored || isGone else { return unread }
-    return Shortfall(record.isRestored ? .history : .deleted, in: theirs.topic)
+    guard isNeeded, lacksHistory, isDamaged || isGone else { return unread }
+    return Shortfall(isDamaged ? .history : .deleted, in: theirs.topic)
+  }
+
+  private func isOpen(_ kind: Shortfall.Kind) -> Bool { earlier?.kind == kind && earlier?.isAccepted == false }
+
+  /// A region that left before this standby joined, so that no stream brings its messages.
+  private var missingFormerRegion: String? {
+    guard isStandby, own != nil || !theirs.knowsCopy else { return nil }
+    // A refill that has left nothing to repair has read the copies.
+    let readAtMs: Int64 = record.shortfalls.isEmpty ? record.refilledAtMs ?? .min : .min
+    return theirs.formerOrigins?.first { origin in
+      ownHistory[origin] ?? .earliest <= .earliest
+        && theirs.history[origin].map { isRetained($0) && $0.storedAtMs > readAtMs } == true
+    }?.region
   }
 
   private func isRetained(_ entry: Shortfall.Entry) -> Bool {

@@ -48,6 +48,8 @@ package struct CopySummary: Codable, Sendable {
   package var received: Shortfall.Entry?
   /// The last entries of earlier incarnations and, if the topic is idle, of third regions.
   package var history: [TopicTally.Origin: Shortfall.Entry] = [:]
+  /// The origins in `history` that have left the namespace, if a new region is to get all stored messages.
+  package var formerOrigins: [TopicTally.Origin]?
   /// Whether a stream has found the topic in the other region.
   package var knowsCopy: Bool = false
   package var keys: FailoverFacts.Keys?

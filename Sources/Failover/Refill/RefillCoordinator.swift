@@ -154,6 +154,7 @@ package struct RefillCoordinator: Sendable {
     for region in senders {
       let state: RefillState = try await site(region).refillState(of: namespace, to: region)
       (found.incarnations[region], found.epochs[region]) = (state.incarnation, state.epoch)
+      found.lacking[region] = state.lacking?[target]
     }
     for source in order.sources {
       let replaced: [RefillTopic.Origin] = topics.flatMap {
@@ -170,10 +171,20 @@ package struct RefillCoordinator: Sendable {
   /// Messages and subscriptions can have arrived since the plan was made.
   private func replan(_ confirmed: RefillPlan) async throws -> RefillPlan {
     let current: RefillPlan = try await survey(confirmed.order, confirmed.options).following(confirmed.verdicts)
-    guard let refusal = current.refusal else { return current }
+    guard let refusal = try await rivalRefill() ?? current.refusal else { return current }
     // An earlier run may have deleted a copy, and a new message there would keep its history out.
     if confirmed.stored == nil { _ = try await cancel() }
     throw FailoverError(.refused, refusal)
+  }
+
+  /// Each command stores its order before it asks, so two that replace each other's source cannot both miss the other.
+  private func rivalRefill() async throws -> String? {
+    for region in senders {
+      guard let order = try await site(region).refillState(of: namespace, to: region).order, order.region != target
+      else { continue }
+      return "region \(region): \(order.conflict(in: namespace))"
+    }
+    return nil
   }
 
   private func prepare(_ plan: inout RefillPlan) async throws -> [String] {

@@ -107,6 +107,18 @@ package struct RefillPlan: Sendable {
 
   private func refusal(toReplace own: RefillTopic, of topic: Copies) -> String? {
     let target: String = order.region
+    if let region = own.unsendableTo, !options.allowsLoss {
+      return
+        "--replace would lose the messages that \(target) has accepted in \(topic.name) since it was restored: they have "
+        + "the positions of older messages in \(region), and cannot be replicated. Consume them in \(target), or save them with "
+        + "`meridian topics peek-messages` and the subscription pulsar.repl.\(region). Then add --allow-loss"
+    }
+    if let source = topic.ordered.first(where: { senders.lacking[$0.key]?.contains(topic.name) == true }),
+      !options.allowsLoss
+    {
+      return "--replace could lose messages of \(topic.name): the source \(source.key) lacks some that \(target) has. "
+        + "Repair \(source.key) first, as `meridian lag` says, or add --allow-loss"
+    }
     for origin in own.watermarks {
       guard let obstacle = senders.obstacle(to: origin, in: topic, order) else { continue }
       // A source that got a compacted view lacks the origin's superseded last entries, and always will.
@@ -174,6 +186,9 @@ package struct RefillPlan: Sendable {
         && topic.sources.values.allSatisfy { $0.start == nil && $0.end > .earliest && $0.table == nil }
     }
     if replaces {
+      warn("The messages that \(target) has accepted since it was restored will be lost") {
+        $0.target?.unsendableTo != nil
+      }
       warn("\(target) stores more entries than any source, and those that no source retains will be lost") { topic in
         topic.sources.values.allSatisfy { $0.entries < topic.target?.entries ?? 0 }
       }

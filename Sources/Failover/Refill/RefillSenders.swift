@@ -8,6 +8,8 @@ struct RefillSenders: Sendable {
   var epochs: [String: Int] = [:]
   /// For each source, the senders whose current incarnation it cannot learn.
   var unidentified: [String: Set<String>] = [:]
+  /// For each sender, the topics in which it is known to lack messages that the target has.
+  var lacking: [String: [TopicName]] = [:]
 
   func contains(_ region: String) -> Bool { incarnations[region] != nil }
 

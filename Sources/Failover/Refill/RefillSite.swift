@@ -34,6 +34,8 @@ package struct RefillState: Codable, Hashable, Sendable {
   package var followsVerdicts: Bool?
   /// True if the namespace is protected there.
   package var isProtected: Bool?
+  /// The topics in which it lacks messages that no stream brings, by the region that has them.
+  package var lacking: [String: [TopicName]]?
   /// The brokers that have not confirmed the stored order, with the reasons.
   package var pending: [String] = []
 

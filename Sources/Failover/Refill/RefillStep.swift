@@ -138,6 +138,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package var hasTransactions: Bool?
   /// True if clients get shared message IDs from this copy.
   package var showsSharedIDs: Bool?
+  /// A region that cannot get its newest messages, because it has lost ones at their positions.
+  package var unsendableTo: String?
   /// The regions that it is replicated to.
   package var destinations: [String] = []
   /// Whether the topic's own list of regions leaves out the target.

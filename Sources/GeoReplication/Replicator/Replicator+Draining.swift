@@ -12,6 +12,12 @@ extension Replicator: DrainableReplicator {
 
   var isContradicted: Bool { state.isStuck && state.remote.incarnation != nil }
 
+  var isBehindDestination: Bool {
+    isContradicted && (unconfirmedBacklog?.messages == 0 || rollback == .older(through: topic.log.lastConfirmed))
+  }
+
+  var hasUnsendableMessages: Bool { isContradicted && rollback == .reused && unconfirmedBacklog?.messages != 0 }
+
   var stallReason: String? {
     obstructingPause?.summary ?? stream?.turn?.obstacle
       ?? (state.stage.flow == nil && !state.reason.isEmpty ? state.reason : transactionObstacle?.reason)

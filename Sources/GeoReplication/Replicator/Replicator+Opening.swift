@@ -9,45 +9,8 @@ import TopicLog
 
 /// What happens between the remote's word that a stream is open and the first entry: where does it stand?
 extension Replicator {
-  /// Looks whether the last entry that the remote has is the one with its position here, before all up to there is taken
-  /// for stored: in a region that was restored from an older copy, positions are given again.
-  func verify(_ stamp: OriginStamp?, of stream: OutboundStream) {
-    guard let stamp else { return fill(stream) }
-    let watermark = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
-    let known: Position = max(
-      topic.log.trimmedThrough, topic.restoredThrough ?? .earliest, state.lastStored ?? .earliest)
-    if watermark > known, !topic.log.contains(watermark), let inquiry = restoreInquiry {
-      return eventLoop.makeFutureWithTask { [topic, link] in
-        try await inquiry.noteUnknown(Shortfall.Entry(stamp), of: topic.name, heldBy: link.remote)
-      }.whenComplete { [weak self] result in
-        guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
-        switch result {
-        case .failure(let error): fail(stream.epoch, "failed to check for a restore: \(error)")
-        case .success:
-          if topic.log.contains(watermark) { verify(stamp, of: stream) } else { opened(stream, at: watermark) }
-        }
-      }
-    }
-    guard stamp.storedAtMs != 0, watermark > state.acknowledged, topic.log.contains(watermark) else {
-      return opened(stream, at: watermark)
-    }
-    topic.log.read(from: watermark, maxEntries: 1, maxBytes: 1) { [weak self] result in
-      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
-      switch result {
-      case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
-      case .success(let entries):
-        guard let entry = entries.first, let own = EntryFilter.countersBefore(entry),
-          own.storedAtMs != stamp.storedAtMs
-        else { return opened(stream, at: watermark) }
-        topic.marks.note(.restore)
-        perform(state.isOther(watermark, epoch: stream.epoch))
-        logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])
-      }
-    }
-  }
-
   /// The remote has nothing. If it had something in an earlier life, it gets all that is still here.
-  private func fill(_ stream: OutboundStream) {
+  func fill(_ stream: OutboundStream) {
     guard stream.mode == .watermark else { return begin(stream) }
     findOwed(by: stream.connection.peer?.incarnation, hasEntries: false).whenComplete { [weak self] result in
       guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
@@ -75,7 +38,7 @@ extension Replicator {
     .flatMap { [self] in $0 ? history() : eventLoop.makeSucceededFuture(backlog(.deleted)) }
   }
 
-  private var restoreInquiry: (any RestoreInquiry)? {
+  var restoreInquiry: (any RestoreInquiry)? {
     topic.name.namespace == CanaryName.namespace || topic.name.isSystemTopic ? nil : topic.restoreInquiry
   }
 
@@ -142,7 +105,7 @@ extension Replicator {
     }
   }
 
-  private func opened(
+  func opened(
     _ stream: OutboundStream, at watermark: Position?, owed: ReplicatorState.Owed? = .backlog(.deleted)
   ) {
     prepareResuming(at: watermark, owed: owed, of: stream.connection.peer?.incarnation)

@@ -57,6 +57,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   var isParked: Bool = false
   /// Whether the next stream must create a copy that a restore has removed.
   var recreatesCopy: Bool = false
+  var rollback: RollbackCheck?
   var confirmations: Confirmations = Confirmations()
   var withdrawalWait: WithdrawalWait = .init()
   /// Nil unless the topic has had transactions.

@@ -7,6 +7,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let kind: Shortfall.Kind
     let count: Int
     let examples: [TopicName]
+    var formerRegions: [String]?
   }
 
   private static let mostExamples: Int = 5
@@ -32,8 +33,11 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     unlisted = record.shortfalls.values.map(\.openUnlisted).max() ?? 0
     groups = Shortfall.Kind.allCases.compactMap { kind in
       let topics: [TopicName] = Set(open.filter { $0.kind == kind }.map(\.topic)).sorted()
-      return topics.isEmpty
-        ? nil : Group(kind: kind, count: topics.count, examples: Array(topics.prefix(Self.mostExamples)))
+      let former: [String] = Set(open.filter { $0.kind == kind }.compactMap(\.formerRegion)).sorted()
+      guard !topics.isEmpty else { return nil }
+      return Group(
+        kind: kind, count: topics.count, examples: Array(topics.prefix(Self.mostExamples)),
+        formerRegions: former.isEmpty ? nil : former)
     }
   }
 
@@ -84,6 +88,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
       group.examples.map(\.description).joined(separator: ", ") + more
       + (group.kind.isLoss && unlisted > 0 ? ", with \(unlisted) further topics not listed" : "")
     let replace: String = RepairCommand.replacing(group.examples.map(\.description), in: region)
+    let lost: String = (group.formerRegions ?? []).map { " --lost \(ShellWord.quoted($0))" }.joined()
     return switch group.kind {
     case .behind:
       finding(
@@ -98,7 +103,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     case .history:
       finding(
         .doubt, "may lack older messages of \(topics)",
-        remedy: "Run `meridian replication refill \(namespace) --region \(region)`.")
+        remedy: "Run `meridian replication refill \(namespace) --region \(region)\(lost)`.")
     case .rolledBack:
       finding(
         .doubt, "lacks messages that it published to \(topics)",

@@ -68,11 +68,12 @@ package struct RefillRequest: Sendable {
           + "Either way, messages that only \(name) has may become gaps.")
     }
     let sources: [RegionClient] = try await sources(among: senders, of: target.name)
-    let order: RefillOrder = RefillOrder(
+    var order: RefillOrder = RefillOrder(
       id: stored?.id ?? WallClock.nowMs(), region: target.name, sources: sources.map(\.name).sorted(),
       lostRegions: gone.sorted(), topic: topic?.description,
       holdsProducers: !allowsProducers && stored?.holdsProducers != false,
       bytesPerSecond: bytesPerSecond ?? stored?.bytesPerSecond ?? Self.defaultBytesPerSecond)
+    if options.replaces, options.allowsLoss { order.abandonsUnsendable = true }
     try order.check()
     let coordinator: RefillCoordinator = coordinator(target: target.name, regions: senders + [target])
     let plan: RefillPlan = try await coordinator.plan(order, options)

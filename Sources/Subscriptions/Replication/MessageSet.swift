@@ -77,6 +77,12 @@ struct MessageSet: Hashable, Sendable {
     }
   }
 
+  mutating func remove(_ origin: OriginKey, after: Position, through last: Position) {
+    var span: MessageSet = MessageSet()
+    span.insert(origin, after: after, through: last)
+    _ = remove(span)
+  }
+
   /// Removes the messages of another set, and returns those that this one had.
   mutating func remove(_ other: MessageSet) -> MessageSet {
     var removed: MessageSet = MessageSet()

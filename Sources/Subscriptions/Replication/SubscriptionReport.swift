@@ -35,6 +35,10 @@ package struct SubscriptionReport: Hashable, Sendable {
     var skippedView: Bool = false
     var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
     package var barrier: ReportBarrier?
+
+    package mutating func removeAcknowledgements(of origin: OriginKey) {
+      acknowledged.remove(through: [origin: .latest])
+    }
   }
 
   package enum Content: Hashable, Sendable {

@@ -120,8 +120,13 @@ package final class SubscriptionReporter: @unchecked Sendable {
   }
 
   /// The next report, with about `bytes` of acknowledgements. ``finish(_:from:of:)`` must follow, even if this throws.
-  /// - Parameter replicated: the region has this region's entries up to here.
-  package func report(of replica: SubscriptionReplica, for region: String, bytes: Int, replicated: Position)
+  /// - Parameters:
+  ///   - replicated: the region has this region's entries up to here.
+  ///   - lost: it also has those after the lower bound, which no consumer can have got here.
+  package func report(
+    of replica: SubscriptionReplica, for region: String, bytes: Int, replicated: Position,
+    lost: ClosedRange<Position>? = nil
+  )
     async throws
     -> SubscriptionReport
   {
@@ -160,6 +165,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
     try replica.require(revision)
     let taken = peers[region]?.outbox.takeSpans(bytes: room)
     progress.acknowledged.formUnion(taken?.spans ?? MessageSet())
+    if let lost { progress.acknowledged.remove(replica.index.local, after: lost.lowerBound, through: lost.upperBound) }
     // A removed value counts as acknowledged only where the value that replaced it has arrived.
     let isHeld: Bool = replicated < replica.record.viewHorizon ?? .earliest
     if isHeld { progress.acknowledged = MessageSet() }

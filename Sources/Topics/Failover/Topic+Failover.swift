@@ -18,6 +18,10 @@ package protocol DrainableReplicator: AnyObject {
   var stallReason: String? { get }
   /// Whether the destination has local entries that this log lacks.
   var isContradicted: Bool { get }
+  /// Whether it has every local entry of this log as well.
+  var isBehindDestination: Bool { get }
+  /// Whether newer messages have the positions of those entries, so that no stream can send them.
+  var hasUnsendableMessages: Bool { get }
   /// Ends the pause after a failure.
   func retryNow()
 }

@@ -75,6 +75,9 @@ extension Topic {
       (copy.hasTransactions, copy.mayHaveVoidOutput) = (true, lastUndrainedEpoch > 0 ? true : nil)
     }
     if let home = fence?.home, home.series != nil, home.region == localCluster { copy.showsSharedIDs = true }
+    copy.unsendableTo = runningReplicators.filter {
+      ($0.value as? any DrainableReplicator)?.hasUnsendableMessages == true
+    }.keys.min()
     copy.localMessages = writer.pushedCounters.localMessages
     copy.destinations = sharedPolicies.value.plan.remoteClusters.sorted()
     for (origin, last) in watermarks.sorted(by: { $0.key.description < $1.key.description }) {
@@ -149,9 +152,10 @@ extension Topic {
         (answer.isDone, answer.problem) = (false, "transaction \(id) is open")
       }
       for region in regions where topic.localCounters.messages > 0 {
-        // A copy that has gone back in time opens no stream, and needs none if the region had confirmed all of it.
+        // A copy that has gone back in time opens no stream, and needs none if the region has all of it.
         let replicator = topic.runningReplicators[region] as? any DrainableReplicator
-        if replicator?.isContradicted == true, replicator?.unconfirmedBacklog?.messages == 0 { continue }
+        if replicator?.isBehindDestination == true { continue }
+        if replicator?.hasUnsendableMessages == true, order.abandonsUnsendable == true { continue }
         topic.addBacklog(to: region, through: .latest, &answer)
       }
       return answer

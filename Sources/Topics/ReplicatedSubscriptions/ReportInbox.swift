@@ -1,3 +1,4 @@
+import Access
 import Bytes
 import Catalog
 import EventLoops
@@ -125,7 +126,12 @@ final class ReportInbox: @unchecked Sendable {
             + "messages there, and cannot delete subscriptions")
       }
       switch report.content {
-      case .progress(let progress): return try await apply(progress, to: report.subscription, from: region, in: topic)
+      case .progress(var progress):
+        // The region means other messages by this log's positions.
+        if (topic.runningReplicators[region] as? any DrainableReplicator)?.hasUnsendableMessages == true {
+          progress.removeAcknowledgements(of: OriginKey(region: topic.localCluster, incarnation: topic.incarnation))
+        }
+        return try await apply(progress, to: report.subscription, from: region, in: topic)
       case .deleted(let epoch):
         try await delete(report.subscription, epoch: epoch, from: region, in: topic)
         return .applied(backlogEntries: 0, excluded: [:])

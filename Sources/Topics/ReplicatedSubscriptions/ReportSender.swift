@@ -81,7 +81,8 @@ final class ReportSender: @unchecked Sendable {
     do {
       let stream: ReplicatorProgress? = topic.runningReplicators[region]?.progress
       var report: SubscriptionReport = try await replica.reporter.report(
-        of: replica, for: region, bytes: bytes, replicated: stream?.passed ?? .earliest)
+        of: replica, for: region, bytes: bytes, replicated: stream?.passed ?? .earliest,
+        lost: (topic.runningReplicators[region] as? any SubscriptionTransport)?.lostPositions)
       if case .progress(var progress) = report.content, let subscription = topic.subscriptions[report.subscription] {
         progress.barrier = topic.transactionAcknowledgements.barrier(of: subscription, stream: stream)
         report.content = .progress(progress)

@@ -1,4 +1,5 @@
 import EventLoops
+import TopicLog
 
 /// Whether subscription reports can reach a region.
 package enum ReportRoute: Hashable, Sendable {
@@ -15,6 +16,8 @@ package enum ReportRoute: Hashable, Sendable {
 /// A replicator that also carries subscription reports. Used on the topic's loop.
 package protocol SubscriptionTransport: TopicReplicator {
   var reportRoute: ReportRoute { get }
+  /// The local positions after the lower bound that the other region has, and this log has lost.
+  var lostPositions: ClosedRange<Position>? { get }
   /// Sends encoded reports on the stream's connection, and returns the encoded replies.
   func send(reports: [[UInt8]]) -> EventLoopFuture<[[UInt8]]>
 }

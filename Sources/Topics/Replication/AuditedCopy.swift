@@ -43,7 +43,10 @@ package struct AuditedCopy: Sendable {
       }
       copy.summary.isLoaded = true
       // A third region's newest entries may be on their way.
-      copy.summary.history = copy.summary.history.filter { [local.region, peer.region].contains($0.key.region) }
+      let former: [TopicTally.Origin] = copy.summary.formerOrigins ?? []
+      copy.summary.history = copy.summary.history.filter {
+        [local.region, peer.region].contains($0.key.region) || former.contains($0.key)
+      }
       copy.summary.isResending = topic.runningReplicators[peer.region]?.progress?.hasLostEntries == true
       return copy
     }
@@ -76,6 +79,10 @@ package struct AuditedCopy: Sendable {
     where last > OriginPosition.none && origin != peer && origin != local && !origin.isPulsar {
       summary.history[.init(origin)] = Shortfall.Entry(origins.stamp(origin))
     }
+    let former: [TopicTally.Origin] = summary.history.keys.filter {
+      $0.region != local.region && $0.region != peer.region && !policies.plan.remoteClusters.contains($0.region)
+    }
+    if !former.isEmpty, policies.applied.replicationStartPoint == .earliest { summary.formerOrigins = former.sorted() }
     if origins.watermark(peer) > OriginPosition.none { summary.received = Shortfall.Entry(origins.stamp(peer)) }
     summary.keys = .init(compaction: log.cursors[CompactionCursor.name]?.properties, trimmedThrough: log.trimmedThrough)
     summary.expiryMs = policies.oldestBacklogMs

@@ -8,7 +8,8 @@ package protocol RestoreInquiry: Sendable {
   func wasRestored(_ region: String, in namespace: NamespaceName, sinceMs: Int64) async throws -> Bool
   /// The other region has an entry of this one that the log lacks. After a restore, that must be on record before the next
   /// entry moves the watermark past it.
-  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, heldBy region: String) async throws
+  /// - Parameter isHole: whether the log has had earlier entries, which proves a loss even if no restore is known.
+  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, isHole: Bool, heldBy region: String) async throws
 }
 
 extension Topic {
