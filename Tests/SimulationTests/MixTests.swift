@@ -22,10 +22,4 @@ import Testing
     ">0:kill:us:0:0", ">0:kill:active:3:0", ">0:kill:active:0", ">",
   ])
   func anInvalidMixIsRefused(_ text: String) { #expect(throws: Violation.self) { try Mix(text) } }
-
-  @Test func aKnownIssueDoesNotHideAnotherBreach() {
-    let known = Breach(kind: .remedy, text: "has no lease", causes: [.operation(.restoreDisks)])
-    #expect("\(Breaches(all: [known]))" == "known issue restoredVote: remedy after restoreDisks: has no lease")
-    #expect("\(Breaches(all: [known, Breach(kind: .subscription, text: "b", causes: [])]))" == "subscription: b")
-  }
 }

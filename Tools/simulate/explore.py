@@ -61,7 +61,7 @@ class Simulation:
 def mesh(binary: Path) -> Callable[[range], Batch]:
     def run(seeds: range) -> Batch:
         runs: list[Run] = run_process(binary, seeds, {})
-        failed = [run for run in runs if run.failure and not run.known_issues]
+        failed = [run for run in runs if run.failure]
         return Batch(
             len(seeds),
             [f"seed {run.seed}: {run.failure}\n  repeat it with: {replay_command(binary, run.seed)}" for run in failed],
@@ -122,7 +122,7 @@ def all_simulations(directory: Path) -> list[Simulation]:
 
 
 def explore(simulations: Sequence[Simulation], seconds: float, workers: int) -> bool:
-    """Gives each simulation its share of the time, and at least one batch. Returns False after an unknown failure."""
+    """Gives each simulation its share of the time, and at least one batch. Returns False after a failure."""
     deadline: float = time.monotonic() + seconds
     lock, interrupted = threading.Lock(), threading.Event()
 
@@ -159,9 +159,7 @@ def explore(simulations: Sequence[Simulation], seconds: float, workers: int) -> 
         finally:
             interrupted.set()
     for one in simulations:
-        known: int = sum(bool(run.known_issues) for run in one.runs)
-        rest: str = f"; {known} failed with known issues" if known else ""
-        print(f"{one.name}: {one.ran - one.failed - known} of {one.ran} new seeds passed in {one.seconds:.0f} s{rest}")
+        print(f"{one.name}: {one.ran - one.failed} of {one.ran} new seeds passed in {one.seconds:.0f} s")
     return not any(one.failed for one in simulations)
 
 

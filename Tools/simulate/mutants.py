@@ -68,7 +68,7 @@ def build(texts: dict[Path, str]) -> Path:
 
 def hunt(binary: Path, number: int, name: str, seeds: Sequence[int]) -> bool:
     for run in run_all(binary, seeds, {"MERIDIAN_MUTANT": str(number)}, size=1):
-        if run.failure and not run.known_issues and not run_process(binary, [run.seed], {})[0].failure:
+        if run.failure and not run_process(binary, [run.seed], {})[0].failure:
             print(f"caught   {name}: seed {run.seed}: {run.failure}", flush=True)
             return True
     print(f"SURVIVED {name}", flush=True)

@@ -53,12 +53,6 @@ class Run:
     counts: dict[str, int]
     failure: str
 
-    @property
-    def known_issues(self) -> list[str]:
-        """Empty unless they explain the whole failure (KnownIssue.swift)."""
-        found = re.match(r"known issue (\S+):", self.failure)
-        return found[1].split(",") if found else []
-
 
 def parse(line: str) -> Run:
     seed, digest, counts, failure = line.split("\t", 3)
@@ -133,13 +127,10 @@ def describe(binary: Path, seeds: Sequence[int]) -> list[str]:
 
 
 def report(binary: Path, runs: Sequence[Run]) -> None:
-    """Prints what the runs have excused, which known issues they met, and which features never met."""
+    """Prints what the runs have excused, and which features never met."""
     counts: Counter[str] = sum((Counter(run.counts) for run in runs), Counter())
     excuses: list[str] = [f"{name[7:]} {count}" for name, count in counts.most_common() if name.startswith("excuse ")]
     print("excused messages:", ", ".join(excuses) or "none")
-    for issue in sorted({issue for run in runs for issue in run.known_issues}):
-        seeds: list[int] = [run.seed for run in runs if issue in run.known_issues]
-        print(f"known issue {issue}: {len(seeds)} of the seeds, such as {seeds[0]}")
     if not (mixes := [run.counts for run in runs if run.seed in MIXES]):
         return
     pairs: list[str] = subprocess.check_output([binary, "--pairs"], text=True).split()
@@ -164,7 +155,7 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     for run in run_all(binary, seeds, {}, size if len(seeds) > 2 * size else 1):
         runs.append(run)
         counts.update(run.counts)
-        if run.failure and not run.known_issues:
+        if run.failure:
             replay: str = replay_command(binary, run.seed)
             print(f"error: seed {run.seed}: {run.failure}; see it with `{replay}`", flush=True)
     # In another process and another order.
@@ -177,10 +168,8 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     passed = sum(not run.failure for run in runs)
     print(", ".join(f"{name} {count}" for name, count in sorted(counts.items())))
     report(binary, runs)
-    known: int = sum(bool(run.known_issues) for run in runs)
-    rest: str = f"; {known} failed with known issues" if known else ""
-    print(f"topic simulation: {passed} of {len(seeds)} seeds passed in {time.monotonic() - begun:.0f} s{rest}")
-    return passed + known == len(seeds) and not faults
+    print(f"topic simulation: {passed} of {len(seeds)} seeds passed in {time.monotonic() - begun:.0f} s")
+    return passed == len(seeds) and not faults
 
 
 def main() -> int:

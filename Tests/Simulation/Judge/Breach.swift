@@ -31,11 +31,5 @@ struct Breach: CustomStringConvertible {
 struct Breaches: Error, CustomStringConvertible {
   let all: [Breach]
 
-  /// `Tools/simulate` relies on the prefix.
-  var description: String {
-    let unknown: [Breach] = all.filter { KnownIssue($0) == nil }
-    let known: [String] = KnownIssue.allCases.filter(all.map(KnownIssue.init).contains).map(\.rawValue)
-    let prefix: String = unknown.isEmpty ? "known issue \(known.joined(separator: ",")): " : ""
-    return prefix + (unknown.isEmpty ? all : unknown).map(\.description).joined(separator: " | ")
-  }
+  var description: String { all.map(\.description).joined(separator: " | ") }
 }

@@ -6,7 +6,7 @@ import EventLoops
 final class Judge: @unchecked Sendable {
   let holdings: Holdings
   private(set) var messages: [Promise] = []
-  /// The first of each kind. A run continues after a breach, because a known issue must not hide another fault.
+  /// The first of each kind. A run continues after a breach, so that one fault does not hide another.
   private(set) var breaches: [Breach] = []
   /// The operations and mistakes that have changed a region's data.
   private(set) var damage: [Promise.Damage] = []
@@ -28,11 +28,7 @@ final class Judge: @unchecked Sendable {
     let causes: [Action] = (subjects.isEmpty ? damage : subjects.flatMap(\.damage)).map(\.action)
     let breach = Breach(
       kind: kind, text: text, causes: Action.all.filter(causes.contains))
-    guard
-      !breaches.contains(where: {
-        $0.kind == kind && $0.causes == breach.causes && KnownIssue($0) == KnownIssue(breach)
-      })
-    else { return }
+    guard !breaches.contains(where: { $0.kind == kind && $0.causes == breach.causes }) else { return }
     stage.note("BROKEN: \(breach)")
     breaches.append(breach)
   }
