@@ -80,6 +80,29 @@ import Testing
     #expect(after.loss { _ in .held } == nil)
   }
 
+  @Test func aNewStandbyLacksTheMessagesOfARegionThatHasLeft() {
+    let origin = TopicTally.Origin(region: "ap", incarnation: 7)
+    var new = rules(copy(), copy { ($0.history, $0.formerOrigins) = ([origin: entry], [origin]) })
+    #expect(new.loss { _ in .held } == Shortfall(.history, in: topic, formerRegion: "ap"))
+    // The last ones may have been for other regions.
+    new.ownHistory = [origin: Position(ledgerID: 5, entryID: 0)]
+    #expect(new.loss { _ in .held } == nil)
+  }
+
+  @Test func aCancelledRefillIsInDoubtUntilItsTopicIsRefilled() throws {
+    var (theirs, record) = (copy { $0.received = entry }, CopyRecord())
+    func loss() -> Shortfall? { rules(copy(), theirs, record).loss { _ in .earlier(isRefilled: true) } }
+    record.noteCancelledRefill(of: topic, from: ["us"])
+    record.concludeRefill(of: try TopicName("persistent://a/b/other"), from: ["us"], different: [:], nowMs: 2_000_000)
+    #expect(record.isInDoubt)
+    record.conclude(Shortfalls([try #require(loss())]), isWhole: true, by: "us")
+    theirs.received = nil
+    #expect(record.isInDoubt && loss()?.kind == .rolledBack)
+    theirs.received = entry
+    record.concludeRefill(of: topic, from: ["us"], different: [:], nowMs: 3_000_000)
+    #expect(!record.isInDoubt && loss() == nil)
+  }
+
   @Test func noAuditClearsWhatARefillCouldNotList() {
     var record = CopyRecord()
     record.concludeRefill(of: nil, from: ["us"], different: ["us": (0..<150).map(topic.partition)], nowMs: 1)

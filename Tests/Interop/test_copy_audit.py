@@ -131,6 +131,66 @@ def test_a_restored_active_region_yields_and_is_repaired(voters):
         assert_complete(drill, "us")
 
 
+def restore_an_origin(drill):
+    """`us` loses 10 to 19, of which the consumer has acknowledged the first five."""
+    drill.cli("failover run", "--to=us --yes")
+    publish(drill, "t", range(10))
+    consume(drill, "us", range(10))
+    drill.await_ok()
+    take_snapshot(drill.voters.us)
+    publish(drill, "t", range(10, 20))
+    consume(drill, "us", range(10, 15))
+    eventually(lambda: backlog(drill, "eu") == 5, TIMEOUT)
+    restore_snapshot(drill.voters.us)
+
+
+def consume(drill, region, numbers):
+    with contextlib.closing(drill.voters[region].client()) as client:
+        consumer = client.subscribe(f"{drill.namespace}/t", "work", pulsar.ConsumerType.Shared)
+        for number in numbers:
+            assert int((message := consumer.receive(60_000)).data()) == number
+            consumer.acknowledge(message)
+        consumer.close()
+
+
+def backlog(drill, region):
+    return drill.voters[region].admin("GET", f"persistent/{drill.namespace}/t/stats")["subscriptions"]["work"][
+        "msgBacklog"
+    ]
+
+
+def test_a_restored_region_that_serves_before_its_repair_skips_nothing(voters):
+    with AutoDrill(voters, "serving", None) as drill:
+        restore_an_origin(drill)
+        publish(drill, "t", range(20, 40))
+        consume(drill, "us", range(20, 30))
+        eventually(lambda: backlog(drill, "eu") == 15, TIMEOUT)
+        await_lag(drill, "lacks messages that it published")
+        wrong = voters.run("replication", "refill", f"{drill.namespace}/t", "--region=eu", "--replace", "--yes", code=1)
+        assert "Repair us first" in " ".join(wrong.split())
+        replace_origin(voters, f"{drill.namespace}/t")
+        drill.await_ok()
+        assert_backlog(drill, "us", "t", [*range(15, 20), *range(30, 40)])
+
+
+def test_messages_at_reused_positions_are_delivered_and_not_replaced_silently(voters):
+    with AutoDrill(voters, "reused", None) as drill:
+        # Like a region that has created ledgers faster than a start skips their IDs.
+        publish(drill, "t", [])
+        first = voters.us.admin("GET", f"persistent/{drill.namespace}/t/internalStats")["currentLedgerId"]
+        jump = {"sources": [], "lastLedgers": [first + 10**6]}
+        voters.us.admin("POST", f"/meridian/v1/namespaces/{drill.namespace}/copy/refill", jump)
+        restore_an_origin(drill)
+        publish(drill, "t", range(20, 40))
+        await_lag(drill, "BLOCKED")
+        command = ("replication", "refill", f"{drill.namespace}/t", "--region=us", "--replace", "--yes")
+        eventually(lambda: "cannot be replicated" in voters.run(*command, "--dry-run", code=None), TIMEOUT, 1)
+        consume(drill, "us", range(20, 40))
+        voters.run(*command, "--allow-loss")
+        drill.await_ok()
+        assert_backlog(drill, "us", "t", range(15, 20))
+
+
 @pytest.mark.parametrize("active", ["us", "eu"])
 def test_a_restored_vote_that_the_others_have_deleted_can_be_disabled(voters, active):
     with AutoDrill(voters, "vote", "") as drill:

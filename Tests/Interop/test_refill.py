@@ -1,6 +1,7 @@
 """`meridian replication refill` and the collection of a forced failover, between sites with separate credentials."""
 
 import json
+import os
 import shutil
 import signal
 import subprocess
@@ -144,6 +145,49 @@ def test_one_topic_is_held_cancelled_and_replaced(tmp_path):
         assert entries(us) == 12
         enable(sites)
         cli(sites, "verify acme/orders")
+
+
+def test_a_cancelled_replacement_is_in_doubt_and_replaces_no_complete_copy(tmp_path):
+    with Sites(tmp_path) as sites:
+        us, eu = sites.all
+        enable(sites)
+        publish(us, [f"{number:10000}" for number in range(30)])
+        eventually(lambda: entries(eu) == 30)
+        refill = f"replication refill {TOPIC} --region us"
+        command = [BINARY, *f"{refill} --replace --yes --rate 10K".split()]
+        with subprocess.Popen(command, env=os.environ | sites.environment) as slow:
+            try:
+                eventually(lambda: 0 < entries(us) < 30, 60)
+            finally:
+                slow.kill()
+        cli(sites, f"{refill} --cancel")
+        eventually(lambda: "lacks messages that it published" in " ".join(cli(sites, "lag", None).split()), 90, 1)
+        assert "Repair us first" in cli(sites, f"replication refill {TOPIC} --region eu --replace --yes", 1)
+        cli(sites, f"{refill} --replace --yes")
+        cli(sites, "lag --until-ok --max-wait 1m")
+        assert consume(us, 30) == list(range(30))
+
+
+def test_a_region_that_joins_after_another_has_left_is_told_to_fetch_its_messages(tmp_path):
+    with Sites(tmp_path, ("us", "eu", "ap")) as sites:
+        us, eu, ap = sites.all
+        cli(sites, "replication enable acme/orders --regions us,eu --retention 1d --subscriptions")
+        for site in (us, eu):
+            site.admin("POST", "namespaces/acme/orders/permissions/shop", ["produce", "consume"])
+        consume(us, 0)
+        publish(us, range(10))
+        cli(sites, "failover run acme/orders --to eu --yes")
+        cli(sites, "leave us --from eu")
+        us.kill()
+        cli(sites, "context remove us")
+        cli(sites, "replication enable acme/orders --regions eu,ap --retention 1d --subscriptions")
+        ap.admin("POST", "namespaces/acme/orders/permissions/shop", ["produce", "consume"])
+        remedy = "replication refill acme/orders --region ap --lost us"
+        eventually(lambda: remedy in " ".join(cli(sites, "lag", None).split()), 90, 1)
+        cli(sites, "failover plan acme/orders --to ap", 1)
+        cli(sites, f"{remedy} --yes")
+        cli(sites, "failover run acme/orders --to ap --yes")
+        assert consume(ap, 10) == list(range(10))
 
 
 def test_a_throttled_refill_of_two_brokers_is_interrupted_and_continued(tmp_path, request):

@@ -72,6 +72,24 @@ import Transactions
     }
   }
 
+  /// Each would delete the other's only source.
+  @Test func aReplacementStopsIfItsSourceIsBeingReplaced() async throws {
+    try await withMesh { mesh in
+      try await publish(in: "us", mesh)
+      var options = RefillPlan.Options()
+      options.replaces = true
+      let sites: [String: any RefillSite] = ["us": mesh["us"].broker.refill, "eu": mesh["eu"].broker.refill]
+      let coordinator = RefillCoordinator(mesh.namespace, target: "eu", sites: sites)
+      let plan = try await coordinator.plan(
+        RefillOrder(id: 2, region: "eu", sources: ["us"], topic: topic.description), options)
+      try await storeOrder(in: "us", mesh)
+      let error = await #expect(throws: FailoverError.self) { try await coordinator.run(plan) }
+      #expect(error?.kind == .refused)
+      #expect(try await mesh["eu"].stored(topic).count == 2)
+      #expect(try await mesh["eu"].broker.refill.refillState(of: mesh.namespace, to: "eu").order == nil)
+    }
+  }
+
   @Test func aFormerOwnerDoesNotDescribeTheDeletedCopy() async throws {
     try await withMesh { mesh in
       try await publish(in: "us", mesh)
