@@ -51,6 +51,7 @@ public final class TopicCatalog: Sendable {
       return record
     }
     if name.partition == nil, let whole = try await resolver.partitionedMetadata(of: name), whole.partitions > 0 {
+      if isReplicator { throw BrokerError.partitionedInOneRegion(name, isPartitionedHere: true) }
       throw BrokerError(
         .notAllowed, "Topic \(name) is partitioned: use one of its \(whole.partitions) partitions")
     }

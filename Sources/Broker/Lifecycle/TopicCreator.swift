@@ -208,12 +208,23 @@ public final class TopicCreator: Sendable {
       try await createPartitionedTopic(whole, partitions: partitions)
     } catch let error as BrokerError where error.kind == .conflict {
       // Another partition's stream was faster.
-      guard try await resolver.partitionedMetadata(of: whole) != nil else { throw error }
+      if try await resolver.partitionedMetadata(of: whole) != nil { return }
+      guard try await catalog.exists(whole) else { throw error }
+      throw BrokerError.partitionedInOneRegion(whole, isPartitionedHere: false)
     }
   }
 }
 
 extension BrokerError {
+  /// Refuses another region's stream. Neither copy can store the messages of the other.
+  static func partitionedInOneRegion(_ name: TopicName, isPartitionedHere: Bool) -> BrokerError {
+    BrokerError(
+      .notAllowed,
+      "Topic \(name) is partitioned only in the \(isPartitionedHere ? "destination" : "source"): delete it with --force "
+        + "in the standby or in one region (`topics delete-partitioned-topic` or `topics delete`), which discards the "
+        + "messages that were published to that copy")
+  }
+
   /// What the policy store refuses.
   package init(_ error: PolicyError) {
     switch error.kind {

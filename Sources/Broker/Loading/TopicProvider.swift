@@ -89,6 +89,23 @@ package final class TopicProvider: Sendable {
     return try await loadQueue.prioritizing(name) { try await topic(name, createIfMissing: createIfMissing) }
   }
 
+  /// The topic that a client's producer or consumer asks for.
+  ///
+  /// After a takeover, the client may come from a region that created the topic while it was cut off. "Not found" would close
+  /// it permanently, so it is told to retry. A new client still fails at once, when it asks for the number of partitions.
+  func clientTopic(_ name: TopicName, createIfMissing: Bool) async throws -> LoadedTopic {
+    do {
+      return try await sessionTopic(name, createIfMissing: createIfMissing)
+    } catch let error as BrokerError where error.kind == .topicNotFound {
+      // A pattern subscription creates no topics, and finds a missing one again by itself.
+      guard createIfMissing, let takeover = resolver.home(of: name.namespace).takeover else { throw error }
+      let lost: String = takeover.regions.joined(separator: " or ")
+      throw BrokerError.notReady(
+        "\(error.message). If it was created in \(lost) just before the failover, create it in "
+          + "\(context.policies.localCluster) too, or wait until it is replicated")
+    }
+  }
+
   /// A persistent topic that exists.
   func existingTopic(_ name: TopicName) async throws -> Topic {
     guard case .persistent(let topic) = try await topic(name, createIfMissing: false) else {

@@ -39,7 +39,7 @@ extension ClientSession {
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
       try await self.broker.router.admit(.consumer, to: topicName.namespace) {
-        let topic = try await self.broker.topics.sessionTopic(topicName, createIfMissing: creates)
+        let topic = try await self.broker.topics.clientTopic(topicName, createIfMissing: creates)
         sink.epoch = try await self.broker.resolver.initialEpoch(for: command, on: topicName)
         var local = spec
         var ids = try await self.broker.idResolver.prepareIDs(for: &local, on: topic)

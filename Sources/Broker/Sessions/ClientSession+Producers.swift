@@ -65,7 +65,7 @@ extension ClientSession {
       }
       guard spec.isFromReplicator else {
         return try await self.broker.router.admit(.producer, to: topicName.namespace) {
-          try await self.add(spec, to: self.broker.topics.sessionTopic(topicName, createIfMissing: true))
+          try await self.add(spec, to: self.broker.topics.clientTopic(topicName, createIfMissing: true))
         }
       }
       let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil

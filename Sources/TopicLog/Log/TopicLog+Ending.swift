@@ -26,7 +26,7 @@ extension TopicLog {
     }
   }
 
-  /// Lets a terminated log take the records of transactions. From then on, the caller must keep messages out. On the loop.
+  /// Lets a terminated log accept appends again. From then on, the caller must keep clients' messages out. On the loop.
   package func resumeAfterTermination() { if !isClosing { roller.resumeAfterTermination() } }
 
   /// Closes the log: refuses appends, waits for those under way (`closeTimeout`), saves every cursor and the record.

@@ -3,6 +3,7 @@ import Catalog
 import EventLoops
 import PulsarWire
 import Schemas
+import TopicLog
 
 /// The part of a topic that refuses entries, whatever the topic has stored. On the topic's loop.
 struct EntryCheck: Sendable {
@@ -18,7 +19,7 @@ struct EntryCheck: Sendable {
   func refusal(of send: PublishRun.Send, in run: PublishRun, from producer: TopicProducer, isOfClient: Bool)
     -> BrokerError?
   {
-    if topic.lifecycle.isTerminated, isOfClient || !Self.isTransactionRecord(send, in: run) {
+    if topic.lifecycle.isTerminated, isOfClient || !reopensLog(for: send, in: run) {
       return BrokerError(.topicTerminated, "Topic \(topic.name) was already terminated")
     }
     switch topic.state {
@@ -39,10 +40,16 @@ struct EntryCheck: Sendable {
     return !send.isPlain ? refusal(ofClients: run.metadata(of: send), from: producer) : nil
   }
 
-  /// Transactions can still acknowledge the messages of a terminated topic, also in other regions.
+  /// Whether a terminated topic stores this entry of another region.
   @inline(never)
-  private static func isTransactionRecord(_ send: PublishRun.Send, in run: PublishRun) -> Bool {
-    send.isTransactional && !send.isPlain && run.metadata(of: send).facts.markerType != nil
+  private func reopensLog(for send: PublishRun.Send, in run: PublishRun) -> Bool {
+    guard topic.fence?.home.region != nil else {
+      // Transactions can still acknowledge the messages of a terminated topic. Their desk reopens the log.
+      return send.isTransactional && !send.isPlain && run.metadata(of: send).facts.markerType != nil
+    }
+    // Termination is not replicated, and a copy that refused the active region's messages could not take over.
+    topic.log.resumeAfterTermination()
+    return true
   }
 
   /// Checks the delivery delay and the schema version of a client's message.

@@ -3,6 +3,7 @@ import EventLoops
 import Failover
 import MetadataStore
 import PulsarClient
+import Statistics
 import Subscriptions
 import TestSupport
 import Testing
@@ -58,6 +59,76 @@ import Transport
 
   private func divergence(_ pair: GeoPair) async throws -> [TopicDivergence] {
     try await pair.us.broker.failover.divergence(of: namespace, cuts: pair.eu.broker.failover.cuts(of: namespace))
+  }
+
+  @Test func aClientRetriesAPartitionThatOnlyTheLostRegionHas() async throws {
+    try await GeoPair.with { pair in
+      func refusal(of name: TopicName, in region: GeoRegion, creates: Bool = true) async -> BrokerError.Kind? {
+        do {
+          _ = try await region.broker.topics.clientTopic(name, createIfMissing: creates)
+          return nil
+        } catch { return BrokerError.wrap(error).kind }
+      }
+      let partition: TopicName = topic.partition(2)
+      try await failOver(to: pair.us, from: pair.eu)
+      #expect(await refusal(of: partition, in: pair.us) == .topicNotFound)
+      try await cut(pair, true)
+      try await pair.us.broker.creator.createPartitionedTopic(topic, partitions: 3)
+      try await TestProducer("p", to: partition, in: pair.us).send(1)
+      try await failOver(to: pair.eu)
+      #expect(await refusal(of: partition, in: pair.eu) == .notReady)
+      #expect(await refusal(of: partition, in: pair.eu, creates: false) == .topicNotFound)
+      #expect(try await pair.eu.broker.resolver.partitionedMetadata(of: topic) == nil)
+      try await cut(pair, false)
+      try await TestProducer("moved", to: partition, in: pair.eu).send(1, within: .seconds(120))
+      await eventually { try await pair.eu.stored(partition).count == 2 }
+    }
+  }
+
+  @Test func aTopicThatIsPartitionedInOneRegionBlocksTheLinkUntilOneCopyIsDeleted() async throws {
+    try await GeoPair.with { pair in
+      try await failOver(to: pair.us, from: pair.eu)
+      try await cut(pair, true)
+      try await pair.us.broker.creator.createPartitionedTopic(topic, partitions: 2)
+      try await TestProducer("lost", to: topic.partition(0), in: pair.us).send(1)
+      try await failOver(to: pair.eu)
+      try await TestProducer("kept", to: topic, in: pair.eu).send(3)
+      try await cut(pair, false)
+      await eventually { await pair.link(from: pair.us)?.reason.contains("only in the source: delete") == true }
+      await eventually { await pair.link(from: pair.eu)?.reason.contains("only in the destination: delete") == true }
+      try await pair.us.broker.deleter.deletePartitionedTopic(topic, force: true)
+      await eventually(within: .seconds(120)) { try await pair.us.stored(topic).count == 3 }
+    }
+  }
+
+  @Test func aTerminatedCopyStoresTheMessagesOfTheActiveRegion() async throws {
+    try await GeoPair.with { pair in
+      try await failOver(to: pair.us, from: pair.eu)
+      try await TestProducer("before", to: topic, in: pair.us).send(1)
+      _ = try await pair.us.broker.operations.terminateTopic(topic)
+      try await failOver(to: pair.eu, from: pair.us)
+      try await TestProducer("after", to: topic, in: pair.eu).send(2)
+      await eventually { try await pair.us.stored(topic).count == 3 }
+      try await failOver(to: pair.us, from: pair.eu)
+      await expectFenced(pair.us)
+      #expect(try await pair.us.stored(topic).map(\.id) == ["before/0", "after/0", "after/1"])
+    }
+  }
+
+  @Test func aSkipByAnOperatorIsNoLossOfTheStandby() async throws {
+    try await GeoPair.with { pair in
+      let producer = TestProducer("p", to: topic, in: pair.us)
+      try await producer.send(1)
+      await eventually { await pair.link(from: pair.us)?.behindMessages == 0 }
+      _ = try await pair.eu.broker.operations.terminateTopic(topic)
+      try await producer.send(1)
+      await eventually { await pair.link(from: pair.us)?.state == .blocked }
+      try await pair.us.broker.subscriptions.skip(1, of: "pulsar.repl.eu", on: topic)
+      await eventually { await pair.link(from: pair.us)?.gapRecords?.map(\.gap.reason) == [.skipped] }
+      let loaded: Topic = try await pair.us.broker.topics.existingTopic(topic)
+      let reasons: [String] = await loaded.eventLoop.perform { StandbyCopy.losses(of: loaded).map(\.reason) }
+      #expect(reasons.isEmpty)
+    }
   }
 
   @Test func threeActiveRegionsAreDrainedBeforeTheActivation() async throws {
