@@ -52,7 +52,7 @@ public struct ReplicationGap: Codable, Hashable, Sendable {
 
   /// Whether an operator's command is known to have caused it. `deleted` is only inferred from a missing topic, which lost
   /// metadata causes too.
-  var isIntended: Bool { reason == .skipped && byBacklogLimit != true }
+  package var isIntended: Bool { reason == .skipped && byBacklogLimit != true }
 
   /// A gap of its parts.
   public init(

@@ -1,9 +1,11 @@
 """The commands and URLs of automatic failover, as an operator uses them with two secured regions and a witness."""
 
+import contextlib
 import json
 
 import pytest
 import requests
+import wire
 from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
 from guarded import bearer
 from meridian import eventually
@@ -75,6 +77,36 @@ def test_observing_reports_a_failover_and_makes_none(voters):
             assert "only observed" in audit(voters.eu, drill.namespace)
         drill.finish("observed", "us")
         drill.check_recovery("us")
+        drill.disable()
+
+
+def test_a_standby_is_elected_after_a_skip_and_holds_clients_of_missing_partitions(voters):
+    with AutoDrill(voters, "skipped") as drill:
+        topic, grown = f"{drill.namespace}/t", f"{drill.namespace}/grown"
+        voters.run("topics", "create-partitioned-topic", grown, "--partitions=1", "--context=us")
+        voters.run("produce", grown, "a", "--context=us")
+        voters.run("produce", topic, "a", "--context=us")
+        voters.run("replication", "pause", topic, "--to=eu", "--force", "--context=us")
+        voters.run("produce", topic, "b", "--context=us")
+        voters.run("topics", "skip", topic, "-s", "pulsar.repl.eu", "--count=1", "--context=us")
+        voters.run("replication", "resume", topic, "--to=eu", "--context=us")
+        drill.await_settled("us")
+        reported = ("lag", f"--namespace={drill.namespace}", "--context=eu")
+        eventually(lambda: "skipped by an operator" in voters.run(*reported, code=None), TIMEOUT, 1, "eu has a report")
+        with drill.killed("us"):
+            drill.await_failover()
+            eventually(lambda: "every acknowledged message of drill/skipped, apart from" in drill.lag(), TIMEOUT, 1)
+
+            # A client that reconnects does not ask for the number of partitions.
+            with contextlib.closing(wire.Wire(voters.eu.pulsar_port)) as raw:
+                raw.ask(wire.greeting(voters.eu.token("shop")))
+                reconnect = wire.frame(wire.PRODUCER, {1: f"persistent://{grown}-partition-2", 2: 0, 3: 1})
+                service_not_ready = wire.message({1: 1, 2: 6})
+                kind, answer = raw.ask(reconnect)
+                assert kind == wire.ERROR and service_not_ready in answer and b"create it in eu too" in answer
+                voters.run("topics", "update-partitioned-topic", grown, "--partitions=3", "--context=eu")
+                assert raw.ask(reconnect)[0] == wire.PRODUCER_SUCCESS
+        drill.await_settled("eu")
         drill.disable()
 
 

@@ -230,7 +230,7 @@ def test_a_topic_that_is_deleted_only_in_the_active_region_is_reported(tmp_path)
         eventually(lambda: entries(eu) == 10)
         us.admin("DELETE", "persistent/acme/orders/t?force=true")
         report = eventually(lambda: cli(sites, "lag", 1), 60, 1)
-        assert "us is permanently missing messages from us" in report and "--region us --replace" in report
+        assert "missing messages that were published in it" in report and "--region us --replace" in report
         cli(sites, f"replication refill {TOPIC} --region us --replace --yes")
         eventually(lambda: cli(sites, "lag"), 60, 1)
         assert entries(us) == 10

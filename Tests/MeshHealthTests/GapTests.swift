@@ -39,6 +39,12 @@ import Testing
     Fixture.view(other, relaying: [(us, 10)]).lag(asOfMs: 1)
   }
 
+  @Test func aSkipQualifiesATakeoverOfItsDestinationAndNamespace() {
+    let skipped: MeshLag = lag(source(["a/b": [gap(.skipped)]]))
+    #expect(skipped.hasGaps(in: "eu", of: "a/b"))
+    #expect(!skipped.hasGaps(in: "us", of: "a/b") && !skipped.hasGaps(in: "eu", of: "a/c"))
+  }
+
   @Test(arguments: [false, true]) func everyViewGivesTheSameAnswer(isAccepted: Bool) throws {
     var us = source(["a/b": [gap()]])
     if isAccepted { us = try region("us", accepting: us) }

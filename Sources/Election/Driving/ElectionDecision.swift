@@ -115,7 +115,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
       "had a lease after \(region) was elected, so both may have served: a voter was restored from a copy, or a clock stopped"
     case .excluded(let standby, .incomplete): "made \(standby) ineligible: \(Absence.incomplete.rawValue)"
     case .excluded(let standby, let absence): "continues without \(standby): \(absence.rawValue)"
-    case .restored(let standby): "made \(standby) eligible: it has every acknowledged message"
+    case .restored(let standby): "made \(standby) eligible: it has every acknowledged message that was not skipped"
     case .overruled(let term): "turned elections off in term \(term): an operator forced a failover without a majority"
     case .refused(let refusal): "refused a command: \(refusal.rawValue)"
     case .withheld(let cause, let refusal): "does not fail over although \(cause.explanation): \(refusal.rawValue)"

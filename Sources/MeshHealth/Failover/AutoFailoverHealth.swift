@@ -186,8 +186,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
         finding(
           .warning, "no standby is eligible, so the loss of \(activeRegion) would cause no failover",
           remedy:
-            "A standby becomes eligible when it has caught up. Repair its link. If a topic has a gap, even an accepted one, "
-            + "run `meridian replication refill TOPIC --region STANDBY --replace`."
+            "A standby becomes eligible when it has caught up. Repair its link. If a topic has a gap that no operator "
+            + "ordered, even an accepted one, run `meridian replication refill TOPIC --region STANDBY --replace`."
         ).caused(by: .ineligible(latest.policy.regions.filter { $0 != activeRegion })))
     }
     if let held = latest.heldRegions?.joined(separator: " and ") {
@@ -249,6 +249,12 @@ extension MeshLag {
     return
       "\(first.activeRegion) has taken over from \(first.replaced.joined(separator: " and ")) with every acknowledged message of "
       + first.namespace + (more > 0 ? " and \(Humanize.counted(more, "other namespace"))" : "")
+      + (moved.contains { hasGaps(in: $0.activeRegion, of: $0.namespace) } ? ", apart from its recorded gaps" : "")
+  }
+
+  /// A standby can be elected although it lacks messages that an operator has skipped.
+  func hasGaps(in region: String, of namespace: String) -> Bool {
+    LinkGaps.all(in: self).contains { $0.name.to == region && $0.mayAffect(namespace) }
   }
 
   /// Whether all that a silent region replicated has been taken over without loss, so that its last report means nothing.

@@ -36,10 +36,15 @@ struct LinkGaps: Equatable {
     tallies += inbound.map(\.gaps)
   }
 
+  func mayAffect(_ namespace: String) -> Bool {
+    tallies.contains { $0.count > 0 && ($0.namespace ?? namespace) == namespace }
+  }
+
   var finding: Finding {
     let subject: Finding.Subject = .init(region: name.from, to: name.to)
     guard !tallies.isEmpty else { return Finding(.gap, .ok, of: subject, "none") }
-    let text: String = "\(name.to) is permanently missing messages from \(name.from): \(Humanize.counted(count, "gap"))"
+    let missing: String = name.from == name.to ? "messages that were published in it" : "messages from \(name.from)"
+    let text: String = "\(name.to) is permanently missing \(missing): \(Humanize.counted(count, "gap"))"
     let items: [String] = records.map { record in
       let gap: ReplicationGap = record.gap
       return "\(record.topic)  after \(gap.fromLedgerId):\(gap.fromEntryId) through "

@@ -47,8 +47,11 @@ package struct StandbyCopy: Sendable {
     if let order = topic.refillOrder, order.purpose == .refill, order.region == progress.region {
       return "it is being refilled"
     }
-    // Once this region has deleted the messages too, a failover cannot lose them.
-    let hasGap: Bool = progress.gaps.contains { gap in topic.history.first(after: gap.from).map(gap.contains) == true }
+    // Once this region has deleted the messages too, a failover cannot lose them. What an operator has skipped is
+    // not owed to the standby, and no refill would bring it.
+    let hasGap: Bool = progress.gaps.contains { gap in
+      !gap.isIntended && topic.history.first(after: gap.from).map(gap.contains) == true
+    }
     return hasGap ? "it has a replication gap" : nil
   }
 
