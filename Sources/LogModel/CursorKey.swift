@@ -79,6 +79,14 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case historyEntry = "meridian.txn.history.entry"
   case transactionsSent = "meridian.txn.sent"
   case leadingMessages = "meridian.txn.leading"
+  /// The region's last watermark that the log did not contain.
+  case orphanedLedger = "meridian.orphaned.ledger"
+  case orphanedEntry = "meridian.orphaned.entry"
+  /// Adopted entries that the region may lack.
+  case adoptedFirst = "meridian.adopted.first"
+  case adoptedLast = "meridian.adopted.last"
+  case adoptedLedger = "meridian.adopted.ledger"
+  case adoptedEntry = "meridian.adopted.entry"
 
   // MARK: A replicator's cursor at the source, and the progress cursor at the destination
 

@@ -33,6 +33,11 @@ def assert_backlog(drill, region, topic, numbers):
         assert [int(consumer.receive(60_000).data()) for _ in numbers] == list(numbers)
 
 
+def await_replicated(drill, topic, entries):
+    path = f"persistent/{drill.namespace}/{topic}/internalStats"
+    eventually(lambda: drill.voters.eu.admin("GET", path)["numberOfEntries"] == entries, TIMEOUT)
+
+
 def await_unloaded(drill):
     def loaded(name):
         return f"persistent://{drill.namespace}/" in json.dumps(drill.voters[name].admin("GET", "broker-stats/topics"))
@@ -149,6 +154,43 @@ def test_a_restored_vote_that_the_others_have_deleted_can_be_disabled(voters, ac
         drill.await_settled(active)
         with drill.killed(active):
             assert_backlog(drill, "eu" if active == "us" else "us", "t", range(20))
+
+
+def test_ledgers_that_are_adopted_after_new_traffic_reach_subscriptions_and_regions(voters):
+    with AutoDrill(voters, "adopted", options=None) as drill:
+        lagging, complete = topics = ("lagging", "complete")
+        metadata, older = voters.us.directory / "data/metadata", voters.us.directory / "older"
+        drill.cli("failover run", "--to=us --yes")
+        for topic in topics:
+            publish(drill, topic, range(2))
+        await_unloaded(drill)
+        voters.us.kill()
+        shutil.copytree(metadata, older)
+        voters.us.start()
+        for topic in topics:
+            publish(drill, topic, range(2, 4))
+            await_replicated(drill, topic, 4)
+        voters.run("replication", "pause", f"{drill.namespace}/{lagging}", "--to=eu", "--context=us", "--force")
+        publish(drill, lagging, [4])
+        publish(drill, complete, [4])
+        await_replicated(drill, complete, 5)
+        voters.us.kill()
+        shutil.rmtree(metadata)
+        older.rename(metadata)
+        voters.us.start()
+
+        for topic, entries in (lagging, 5), (complete, 6):
+            publish(drill, topic, [5])
+            await_replicated(drill, topic, entries)
+            voters.us.admin("POST", f"persistent/{drill.namespace}/{topic}/subscription/work/skip_all")
+            voters.run("ledgers", "adopt", f"{drill.namespace}/{topic}", "--context=us")
+            assert_backlog(drill, "us", topic, range(2, 6))
+        await_lag(drill, f"{lagging} after")
+        voters.run("replication", "refill", f"{drill.namespace}/{lagging}", "--region=eu", "--replace", "--yes")
+        drill.await_ok()
+        drill.cli("failover run", "--to=eu --yes")
+        for topic in topics:
+            assert_backlog(drill, "eu", topic, range(2, 6))
 
 
 def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):

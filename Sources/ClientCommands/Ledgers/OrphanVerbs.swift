@@ -70,9 +70,9 @@ enum OrphanVerbs {
         The topic is created if necessary, but its namespace must exist. No existing data is replaced. The topic's \
         clients reconnect.
 
-        A new subscription is created at the first adopted message, which retains the ledgers. Consume the messages \
-        with that subscription, or move another one there with `meridian subscriptions reset-cursor`. Adopted \
-        messages are not replicated to other regions.
+        A new subscription is created at the first adopted message, which retains the ledgers. Subscriptions that \
+        have passed it are moved back. Other regions are sent the adopted messages that they lack, unless they \
+        already have newer ones; `meridian lag` then reports a gap.
 
         A transaction is committed in all its topics if any of them has its commit marker. The command therefore also \
         reads the other topics' recent and orphaned ledgers, and reloads the topics that it corrects. For a topic \
@@ -154,6 +154,8 @@ enum OrphanVerbs {
     private func reload(_ topic: TopicArgument, _ session: AdminSession) async {
       do {
         try await session.send(.put("\(topic.path)/unload"))
+        // Loading it moves its cursors back, which must not wait for a client.
+        try await session.send(.get("\(topic.path)/stats"))
       } catch let error as AdminClientError where error.status == 404 {
         // Nobody has it open, or no broker is here: then it gives the topic up when it next writes its record.
       } catch {

@@ -161,6 +161,8 @@ extension Replicator {
     guard mayFollow else { return }
     var expected: Watermark?
     if let watermark {
+      noteOrphaned(watermark.position)
+      checkAdopted(against: watermark.position, isResuming: false)
       if watermark.position <= before || watermark.position < log.firstPosition ?? .earliest
         || watermark.position <= log.trimmedThrough || log.lastConfirmed == .earliest
       {

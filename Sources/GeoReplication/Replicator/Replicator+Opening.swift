@@ -119,6 +119,8 @@ extension Replicator {
   /// Applies the result of ``findOwed(by:hasEntries:)``, just before the state resumes.
   func prepareResuming(at watermark: Position?, owed: ReplicatorState.Owed?, of incarnation: UInt64?) {
     following.orderID = refillID ?? 0
+    noteOrphaned(watermark)
+    checkAdopted(against: watermark ?? .earliest, isResuming: true)
     defer { noteHistory(isEmpty: watermark == nil, incarnation: incarnation) }
     if let watermark { return noteGapInView(after: watermark) }
     if owed == nil { state.forgetStored() }

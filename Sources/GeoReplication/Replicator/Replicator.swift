@@ -102,6 +102,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     refreshPause()
     cursor.readPosition = cursor.markDelete
     following.savedGaps = state.remote.gaps.records
+    if let stored: Position = state.lastStored { checkAdopted(against: stored, isResuming: false) }
     applyRelayPolicies()
     relay?.renewGrant()
     if !owesHistory, state.startIdle(head: topic.log.lastConfirmed, incarnation: link.remoteIncarnation) {

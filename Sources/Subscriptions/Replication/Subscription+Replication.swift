@@ -1,3 +1,5 @@
+import Access
+import EventLoops
 import TopicLog
 
 /// The subscription's side of its ``SubscriptionReplica``. On the loop.
@@ -13,6 +15,18 @@ extension Subscription {
     cursor.properties[.replicated] = isOn ? 1 : nil
     cursor.properties[.replicationOff] = isOn ? nil : 1
     replica?.reporter.resync()
+  }
+
+  /// Moves the cursor of a subscription that is not open yet, as a seek does. The reset reaches the other regions too.
+  package static func reset(unopened cursor: TopicCursor, to position: Position, local: OriginKey, nowMs: Int64) {
+    cursor.rewind(to: position)
+    cursor.properties[.resetToken] = Chance.number(in: 1...(1 << 53) - 1)
+    guard let saved: CursorReplication = cursor.replication,
+      let old = try? ReplicaRecord(saved, markDelete: cursor.markDelete)
+    else { return }
+    let isEarliest: Bool = cursor.log.position(before: position) == nil
+    cursor.replication =
+      old.reset(to: cursor.markDelete, isEarliest: isEarliest, local: local, nowMs: nowMs).following(old).saved
   }
 
   /// Closes all consumers, and keeps a durable subscription.

@@ -151,6 +151,9 @@ extension StoredLog {
       if cursor.snapshot.hasRecords { chain.records = RecordIndex(cursor.snapshot.records, in: chain) }
       states.append((name, CursorState(cursor.snapshot, in: chain)))
     }
+    // Only opening the log moves its cursors back to adopted ledgers.
+    let seenMs: Int64 = states.compactMap { $0.state.properties[.adoptedAtMs] }.max() ?? 0
+    if TopicRecord.adoptionTimes(in: record.properties).values.contains(where: { $0 > seenMs }) { needsOpening = true }
     for (name, state) in states { cursors[name] = Cursor(state, in: chain) }
     self.init(chain: chain, cursors: cursors, needsOpening: needsOpening, hasTransactions: record.hasTransactions)
     (hasBackupMark, isTerminated) = (record.hasBackup, record.hasTerminatedAt)

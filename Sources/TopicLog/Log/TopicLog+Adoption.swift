@@ -137,7 +137,7 @@ extension TopicLog {
 extension TopicRecord {
   private static let adoptionPrefix: String = "meridian.adopted."
 
-  fileprivate static func adoptionTimes(in properties: [String: String]) -> [Int64: Int64] {
+  static func adoptionTimes(in properties: [String: String]) -> [Int64: Int64] {
     var times: [Int64: Int64] = [:]
     for (key, value) in properties where key.hasPrefix(adoptionPrefix) {
       if let ledger = Int64(key.dropFirst(adoptionPrefix.count)) { times[ledger] = Int64(value) }

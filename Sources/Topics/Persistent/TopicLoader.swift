@@ -152,9 +152,13 @@ package struct TopicLoader: Sendable {
   private func makeTopic(_ name: TopicName, _ log: TopicLog, _ policies: EffectivePolicies) async throws -> Topic {
     let cursor = try await log.openCursor(Topic.progressCursorName, initial: .earliest)
     var (progress, position) = try await replay(log, from: cursor, policies)
-    let adoption: (atMs: Int64, found: AdoptedTransactions)? = try await unreadAdoption(
-      log, cursor, epoch: policies.failoverEpoch)
+    let adoption: Adoption? = try await unreadAdoption(log, cursor, epoch: policies.failoverEpoch)
     if adoption != nil { try await services.policies.markSeries(.restore, by: name) }
+    if let late: LateAdoption = adoption?.late {
+      try await late.rewindCursors(
+        of: log, local: OriginKey(region: configuration.clusterName, incarnation: configuration.incarnation))
+      late.count(in: &progress.counters)
+    }
     if adoption?.found.isEmpty == false, progress.transactions == nil { progress.transactions = TransactionBuffer() }
     var sealed: SealedAborts?
     if let buffer: TransactionBuffer = progress.transactions {
@@ -165,7 +169,7 @@ package struct TopicLoader: Sendable {
       }
     }
     let epoch: Int64? = log.isNew ? nil : try await topicEpoch(name)
-    return try await log.eventLoop.submit { [sealed, progress, position] in
+    let loaded: Topic = try await log.eventLoop.submit { [sealed, progress, position] in
       var progress: TopicProgress = progress
       if let sealed { progress.transactions?.restore(sealed) }
       let savedEpoch: Int64 = cursor.properties[.logEpoch] ?? 0
@@ -175,7 +179,7 @@ package struct TopicLoader: Sendable {
         // The index lacks the adopted entries.
         let hadRuns: Bool = progress.runs.take() != nil
         if !adoption.found.isEmpty { correct(&progress, by: adoption.found, log) }
-        if !adoption.found.isEmpty || hadRuns {
+        if !adoption.found.isEmpty || hadRuns || adoption.late != nil {
           cursor.stageMarkDelete(position, attachment: progress.encode())
         }
         // It is saved with the snapshot, so after a crash the ledgers are read again.
@@ -199,14 +203,17 @@ package struct TopicLoader: Sendable {
       log.firstHeader = { BrokerEntryMetadataView.front($0, naming: name.description) }
       return topic
     }.get()
+    // Before the topic serves, or a crash would move its cursors back again.
+    if adoption != nil { try await cursor.flush() }
+    return loaded
   }
 
   // MARK: Adopted ledgers
 
-  /// The transactions in the ledgers that were adopted since the snapshot; nil if none were adopted.
-  private func unreadAdoption(
-    _ log: TopicLog, _ cursor: TopicCursor, epoch: Int64
-  ) async throws -> (atMs: Int64, found: AdoptedTransactions)? {
+  private typealias Adoption = (atMs: Int64, found: AdoptedTransactions, late: LateAdoption?)
+
+  /// What is in the ledgers that were adopted since the snapshot; nil if none were adopted.
+  private func unreadAdoption(_ log: TopicLog, _ cursor: TopicCursor, epoch: Int64) async throws -> Adoption? {
     guard !log.isNew else { return nil }
     let unread: [Int64: Int64] = await log.eventLoop.perform {
       log.adoptionTimes.filter { $0.value > cursor.properties[.adoptedAtMs] ?? 0 }
@@ -219,7 +226,8 @@ package struct TopicLoader: Sendable {
     }
     let found: AdoptedTransactions = try await AdoptionReader(log: log).transactions(
       in: unread.keys.sorted(), verdicts: verdicts)
-    return (atMs, found)
+    let late: LateAdoption? = try await LateAdoption.read(Array(unread.keys), of: log)
+    return (atMs, found, late)
   }
 
   private func correct(_ progress: inout TopicProgress, by found: AdoptedTransactions, _ log: TopicLog) {

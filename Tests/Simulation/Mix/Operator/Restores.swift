@@ -37,6 +37,8 @@ struct Restores: Sendable {
           }
         }
       }
+      // The applications are faster than the operator.
+      try await sites.wait(.seconds(10)) { workload.unfinished == nil }
       for topic in workload.topics { try await commands.repeating { try await adopt(topic, in: region) } }
     }
     try await commands.repeating(commands.disableElections)
@@ -50,6 +52,7 @@ struct Restores: Sendable {
         in: region.name)
       sites.stage.tally.note("adoptions")
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region.name)
+      try await commands.send("GET", AdminClient.path(of: topic) + "/stats", in: region.name)
     } catch let error as AdminClientError where error.status == 404 {
       sites.stage.note("OPERATOR finds no orphaned ledger of \(topic.localName)")
     }
