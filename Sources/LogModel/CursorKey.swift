@@ -8,6 +8,10 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case replicated = "pulsar.replicated.subscription"
   /// Exempts the subscription from the namespace policy and from other regions' reports.
   case replicationOff = "meridian.replicated.off"
+  /// The failover epoch in which the subscription was created, until a synchronous quorum has it.
+  case unconfirmedEpoch = "meridian.replicated.unconfirmed"
+  /// The epoch of the last forced failover after which a consumer was attached in this region.
+  case usedAfterTakeover = "meridian.replicated.used"
   case idleSinceMs = "meridian.idle.since"
   /// The highest level of message IDs that was acknowledged cumulatively in any region.
   case idFloor = "meridian.ids.floor"

@@ -9,13 +9,16 @@ extension Subscription {
   /// - Parameters:
   ///   - properties: kept with the subscription when it is created; one that exists keeps its own.
   ///   - isReplicated: whether its state is to be replicated; nil leaves it as it is (false for a new one).
+  ///   - unconfirmedEpoch: set if a new one is to wait for a quorum.
   package static func open(
     topic: TopicName, name: String, log: TopicLog, initial: InitialPosition,
     configuration: SubscriptionConfiguration = SubscriptionConfiguration(), properties: NameMap<String> = [:],
-    isReplicated: Bool? = nil, replication: CursorReplication? = nil, wallClockMs: @escaping @Sendable () -> Int64
+    isReplicated: Bool? = nil, replication: CursorReplication? = nil, unconfirmedEpoch: Int? = nil,
+    wallClockMs: @escaping @Sendable () -> Int64
   ) async throws -> Subscription {
     let cursor = try await openCursor(
-      name, log: log, initial: initial, properties: properties, isReplicated: isReplicated, replication: replication)
+      name, log: log, initial: initial, properties: properties, isReplicated: isReplicated, replication: replication,
+      unconfirmedEpoch: unconfirmedEpoch)
     do {
       return try await log.eventLoop.submit {
         if let isReplicated { cursor.properties[.replicated] = isReplicated ? 1 : nil }
@@ -32,7 +35,7 @@ extension Subscription {
   /// Opens the cursor of a durable subscription, or creates it with what is to be kept with it.
   package static func openCursor(
     _ name: String, log: TopicLog, initial: InitialPosition, properties: NameMap<String> = [:],
-    isReplicated: Bool? = nil, replication: CursorReplication? = nil
+    isReplicated: Bool? = nil, replication: CursorReplication? = nil, unconfirmedEpoch: Int? = nil
   ) async throws -> TopicCursor {
     do {
       var saved: [String: Int64] = await log.eventLoop.perform {
@@ -41,6 +44,7 @@ extension Subscription {
         return saved
       }
       if isReplicated == true { saved[.replicated] = 1 }
+      saved[.unconfirmedEpoch] = unconfirmedEpoch.map { Int64($0) }
       let cursor = try await log.openCursor(name, initial: initial, properties: saved, replication: replication)
       guard !properties.isEmpty else { return cursor }
       let place = try await log.eventLoop.submit { (cursor.markDelete, cursor.attachment) }.get()

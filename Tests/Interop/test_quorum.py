@@ -123,6 +123,19 @@ def test_it_catches_up_first_and_then_bounds_the_lag(pair, client, orders):
     verify(orders, "--data", pair.data)
 
 
+def test_a_new_replicated_subscription_waits_for_the_quorum(pair, client, orders):
+    quorum(pair, "set", "--regions", "2")
+    client.subscribe(orders, "old", replicate_subscription_state_enabled=True).close()
+    assert pair.admin("eu", "GET", f"{path(orders)}/subscriptions") == ["old"]
+    pair.wan("us", "eu", "--cut")
+    client.subscribe(orders, "old").close()
+    refusal = pair.admin("us", "PUT", f"{path(orders)}/subscription/new?replicated=true", ok=(503,))
+    assert "waiting for eu" in refusal["reason"]
+    pair.wan("us", "eu", "--heal")
+    client.subscribe(orders, "new").close()
+    assert pair.admin("eu", "GET", f"{path(orders)}/subscriptions") == ["new", "old"]
+
+
 def test_a_new_topic_holds_receipts_through_a_crash(pair, client, orders):
     quorum(pair, "set", "--regions", "2")
     pair.wan("us", "eu", "--cut")

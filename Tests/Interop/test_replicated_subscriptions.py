@@ -8,7 +8,7 @@ import os
 import pulsar
 import pytest
 
-from meridian import BINARY, eventually
+from meridian import BINARY, Mesh, eventually
 from processes import run
 from releases import V0_1_0
 from test_topic_lifecycle import joined
@@ -216,6 +216,32 @@ def test_seek_reset_skip_and_unsubscribe_travel(sites, name):
     with contextlib.closing(us.client()) as client:
         client.subscribe(f"demo/orders/{name}", "s", replicate_subscription_state_enabled=True).unsubscribe()
     eventually(lambda: [subscription(site, name) for site in sites] == [None] * 3)
+
+
+def test_an_unsubscribe_in_a_lost_region_spares_a_subscription_that_was_used_since(tmp_path):
+    mesh, topic = Mesh(tmp_path), "demo/orders/t"
+
+    def backlog(region):
+        subscriptions = mesh.admin(region, "GET", f"persistent/{topic}/stats")["subscriptions"]
+        return subscriptions.get("s", {}).get("msgBacklog")
+
+    try:
+        mesh.up()
+        with contextlib.closing(mesh.client("us")) as client:
+            consumer = client.subscribe(topic, "s", replicate_subscription_state_enabled=True)
+            eventually(lambda: backlog("eu") == 0)
+            mesh.wan("us", "eu", "--cut")
+            consumer.unsubscribe()
+        mesh.kill("us")
+        mesh.cli("failover", "run", "demo/orders", "--to=eu", "--force", "--yes", f"--data={mesh.data}")
+        with contextlib.closing(mesh.client("eu")) as client:
+            client.subscribe(topic, "s").close()
+            client.create_producer(topic).send(b"a")
+        mesh.up()
+        mesh.wan("us", "eu", "--heal")
+        eventually(lambda: backlog("us") == 1 and backlog("eu") == 1, within=60)
+    finally:
+        mesh.down()
 
 
 @pytest.mark.parametrize("cause", ["expiry", "eviction", "truncation"])

@@ -85,7 +85,7 @@ public final class SubscriptionAdmin: Sendable {
     for settings in all { try await settings.apply(to: topics.existingTopic(name), completes: isNew) }
   }
 
-  /// Makes a durable subscription. Throws `conflict` if it exists.
+  /// Makes a durable subscription. Throws `conflict` if every partition has it.
   public func createSubscription(
     _ subscription: String, on name: TopicName, at initial: InitialPosition = .latest, isReplicated: Bool = false,
     properties: NameMap<String> = [:]
@@ -98,22 +98,32 @@ public final class SubscriptionAdmin: Sendable {
     try TextLimits.check(subscription, "subscription name")
     try TextLimits.check(properties, "subscription properties")
     if let whole = try await resolver.partitionedMetadata(of: name) {
+      // An earlier call may have timed out on a later partition.
+      var conflicts: [BrokerError] = []
       for index in 0..<whole.partitions {
-        try await createSubscription(
-          subscription, on: name.partition(index), at: initial, isReplicated: isReplicated, properties: properties)
+        do {
+          try await createSubscription(
+            subscription, on: name.partition(index), at: initial, isReplicated: isReplicated, properties: properties)
+        } catch let error as BrokerError where error.kind == .conflict {
+          conflicts.append(error)
+        }
       }
+      if conflicts.count == whole.partitions, let first: BrokerError = conflicts.first { throw first }
       return
     }
     switch try await topics.topic(name, createIfMissing: true) {
     case .nonPersistent(let topic): try await topic.createSubscription(subscription, properties: properties)
     case .persistent(let topic):
-      if try await topic.onLoop({ $0.subscriptions[subscription] != nil }) {
+      if let existing: Subscription = try await topic.onLoop({ $0.subscriptions[subscription] }) {
+        // Callers take the conflict for a confirmation.
+        try await topic.subscriptions.confirm(existing, failingAs: .notReady)
         throw BrokerError.subscriptionExists(subscription, name)
       }
       var initial = initial
       if case .at(let id) = initial { initial = .at(try await idResolver.requireResolved(id, in: topic).position) }
-      _ = try await topic.subscriptions.open(
-        subscription, initial: initial, properties: properties, isReplicated: isReplicated)
+      let created: Subscription = try await topic.subscriptions.open(
+        subscription, initial: initial, properties: properties, isReplicated: isReplicated, needsQuorum: true)
+      try await topic.subscriptions.confirm(created, failingAs: .notReady)
     }
   }
 

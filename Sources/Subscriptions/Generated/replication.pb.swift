@@ -135,6 +135,8 @@ struct CodedGeneration: Message {
   var region: String = ""
   /// The epoch comes from a reset. Otherwise it is 0, or one more than the epoch of a deletion.
   var isReset: Bool = false
+  /// One more than the namespace's failover epoch in which the start was chosen; 0 if that is unknown.
+  var nextFailoverEpoch: UInt32 = 0
   var unknownFields = UnknownFields()
   init() {}
 
@@ -145,6 +147,7 @@ struct CodedGeneration: Message {
       case 16: self.startedAtMs = try reader.int64()
       case 26: self.region = try reader.string("Generation.region")
       case 32: self.isReset = try reader.bool()
+      case 40: self.nextFailoverEpoch = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -153,6 +156,7 @@ struct CodedGeneration: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.nextFailoverEpoch != 0 { writer.uint32(40, self.nextFailoverEpoch) }
     if self.isReset { writer.bool(32, self.isReset) }
     if !self.region.isEmpty { writer.string(26, self.region) }
     if self.startedAtMs != 0 { writer.int64(16, self.startedAtMs) }
@@ -161,99 +165,121 @@ struct CodedGeneration: Message {
 }
 
 struct CodedReport: Message {
-  var subscription: String = ""
-  /// Not 0: the subscription was deleted at this epoch, and no other field is set.
-  var deletedEpoch: Int64 = 0
-  var generation: CodedGeneration { get { _generation?.value ?? CodedGeneration() } set { _generation = Boxed(newValue) } }
-  var hasGeneration: Bool { _generation != nil }
-  mutating func clearGeneration() { _generation = nil }
+  var subscription: String { get { fields.value._subscription } _modify { yield &fields.value._subscription } }
+  /// Not 0: the subscription was deleted at this epoch, and only next_failover_epoch is set as well.
+  var deletedEpoch: Int64 { get { fields.value._deletedEpoch } _modify { yield &fields.value._deletedEpoch } }
+  var generation: CodedGeneration { get { fields.value._generation?.value ?? CodedGeneration() } set { fields.value._generation = Boxed(newValue) } }
+  var hasGeneration: Bool { fields.value._generation != nil }
+  mutating func clearGeneration() { fields.value._generation = nil }
   /// The messages before the subscription's start. They do not count as acknowledged.
-  var start: CodedMessages { get { _start?.value ?? CodedMessages() } set { _start = Boxed(newValue) } }
-  var hasStart: Bool { _start != nil }
-  mutating func clearStart() { _start = nil }
-  var acknowledged: CodedMessages { get { _acknowledged?.value ?? CodedMessages() } set { _acknowledged = Boxed(newValue) } }
-  var hasAcknowledged: Bool { _acknowledged != nil }
-  mutating func clearAcknowledged() { _acknowledged = nil }
+  var start: CodedMessages { get { fields.value._start?.value ?? CodedMessages() } set { fields.value._start = Boxed(newValue) } }
+  var hasStart: Bool { fields.value._start != nil }
+  mutating func clearStart() { fields.value._start = nil }
+  var acknowledged: CodedMessages { get { fields.value._acknowledged?.value ?? CodedMessages() } set { fields.value._acknowledged = Boxed(newValue) } }
+  var hasAcknowledged: Bool { fields.value._acknowledged != nil }
+  mutating func clearAcknowledged() { fields.value._acknowledged = nil }
   /// The subscription itself is marked as replicated, regardless of the namespace policy.
-  var isFlagged: Bool = false
+  var isFlagged: Bool { get { fields.value._isFlagged } _modify { yield &fields.value._isFlagged } }
   /// This report and the following ones repeat every acknowledgement.
-  var isResync: Bool = false
+  var isResync: Bool { get { fields.value._isResync } _modify { yield &fields.value._isResync } }
   /// The subscription's properties, as in a cursor's attachment. Only with is_resync.
-  var properties: Data = Data()
+  var properties: Data { get { fields.value._properties } _modify { yield &fields.value._properties } }
   /// The receiver saves its cursor before it replies.
-  var wantsSave: Bool = false
+  var wantsSave: Bool { get { fields.value._wantsSave } _modify { yield &fields.value._wantsSave } }
   /// The subscription reads the compacted view, so a copy that has the view excludes nothing.
-  var readsView: Bool = false
+  var readsView: Bool { get { fields.value._readsView } _modify { yield &fields.value._readsView } }
   /// The subscription started in the compacted view, but its consumer reads the log. The start has moved past the view.
-  var skippedView: Bool = false
+  var skippedView: Bool { get { fields.value._skippedView } _modify { yield &fields.value._skippedView } }
   /// The highest level of message ids that was acknowledged cumulatively in any region. See MessageIDLevel.
-  var idFloor: Int64 = 0
+  var idFloor: Int64 { get { fields.value._idFloor } _modify { yield &fields.value._idFloor } }
   /// Set if the acknowledgements may include those of atomic transactions, whose intents lie within it. See ReportBarrier.
-  var barrier: CodedMessages { get { _barrier?.value ?? CodedMessages() } set { _barrier = Boxed(newValue) } }
-  var hasBarrier: Bool { _barrier != nil }
-  mutating func clearBarrier() { _barrier = nil }
+  var barrier: CodedMessages { get { fields.value._barrier?.value ?? CodedMessages() } set { fields.value._barrier = Boxed(newValue) } }
+  var hasBarrier: Bool { fields.value._barrier != nil }
+  mutating func clearBarrier() { fields.value._barrier = nil }
   /// With a barrier: how far the sender's own stream to the receiver has come.
-  var delivered: CodedMessages { get { _delivered?.value ?? CodedMessages() } set { _delivered = Boxed(newValue) } }
-  var hasDelivered: Bool { _delivered != nil }
-  mutating func clearDelivered() { _delivered = nil }
+  var delivered: CodedMessages { get { fields.value._delivered?.value ?? CodedMessages() } set { fields.value._delivered = Boxed(newValue) } }
+  var hasDelivered: Bool { fields.value._delivered != nil }
+  mutating func clearDelivered() { fields.value._delivered = nil }
   /// With a barrier: that stream ends with skipped entries, of which the receiver may not know yet.
-  var endsInGap: Bool = false
+  var endsInGap: Bool { get { fields.value._endsInGap } _modify { yield &fields.value._endsInGap } }
   /// With a barrier: the sender's watermarks, and the end of its own log.
-  var held: CodedMessages { get { _held?.value ?? CodedMessages() } set { _held = Boxed(newValue) } }
-  var hasHeld: Bool { _held != nil }
-  mutating func clearHeld() { _held = nil }
-  var unknownFields = UnknownFields()
+  var held: CodedMessages { get { fields.value._held?.value ?? CodedMessages() } set { fields.value._held = Boxed(newValue) } }
+  var hasHeld: Bool { fields.value._held != nil }
+  mutating func clearHeld() { fields.value._held = nil }
+  /// One more than the namespace's failover epoch in which the subscription was deleted; 0 if that is unknown.
+  var nextFailoverEpoch: UInt32 { get { fields.value._nextFailoverEpoch } _modify { yield &fields.value._nextFailoverEpoch } }
+  var unknownFields: UnknownFields { get { fields.value.unknownFields } set { fields.value.unknownFields = newValue } }
   init() {}
-  private var _generation: Boxed<CodedGeneration>?
-  private var _start: Boxed<CodedMessages>?
-  private var _acknowledged: Boxed<CodedMessages>?
-  private var _barrier: Boxed<CodedMessages>?
-  private var _delivered: Boxed<CodedMessages>?
-  private var _held: Boxed<CodedMessages>?
+  private var fields = Boxed(Fields())
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) { try fields.value.decode(from: &reader) }
+  func encode(into writer: inout MessageWriter) { fields.value.encode(into: &writer) }
 
-  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
-    while let tag = try reader.tag() {
-      switch tag {
-      case 10: self.subscription = try reader.string("Report.subscription")
-      case 16: self.deletedEpoch = try reader.int64()
-      case 26: try reader.message(&_generation)
-      case 34: try reader.message(&_start)
-      case 42: try reader.message(&_acknowledged)
-      case 48: self.isFlagged = try reader.bool()
-      case 56: self.isResync = try reader.bool()
-      case 66: self.properties = try reader.bytes()
-      case 72: self.wantsSave = try reader.bool()
-      case 80: self.readsView = try reader.bool()
-      case 88: self.skippedView = try reader.bool()
-      case 160: self.idFloor = try reader.int64()
-      case 170: try reader.message(&_barrier)
-      case 178: try reader.message(&_delivered)
-      case 184: self.endsInGap = try reader.bool()
-      case 194: try reader.message(&_held)
-      default: try reader.keep(tag, &unknownFields)
+  private struct Fields: Hashable, Sendable {
+    var unknownFields = UnknownFields()
+    var _subscription: String = ""
+    var _deletedEpoch: Int64 = 0
+    var _generation: Boxed<CodedGeneration>?
+    var _start: Boxed<CodedMessages>?
+    var _acknowledged: Boxed<CodedMessages>?
+    var _isFlagged: Bool = false
+    var _isResync: Bool = false
+    var _properties: Data = Data()
+    var _wantsSave: Bool = false
+    var _readsView: Bool = false
+    var _skippedView: Bool = false
+    var _idFloor: Int64 = 0
+    var _barrier: Boxed<CodedMessages>?
+    var _delivered: Boxed<CodedMessages>?
+    var _endsInGap: Bool = false
+    var _held: Boxed<CodedMessages>?
+    var _nextFailoverEpoch: UInt32 = 0
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: _subscription = try reader.string("Report.subscription")
+        case 16: _deletedEpoch = try reader.int64()
+        case 26: try reader.message(&_generation)
+        case 34: try reader.message(&_start)
+        case 42: try reader.message(&_acknowledged)
+        case 48: _isFlagged = try reader.bool()
+        case 56: _isResync = try reader.bool()
+        case 66: _properties = try reader.bytes()
+        case 72: _wantsSave = try reader.bool()
+        case 80: _readsView = try reader.bool()
+        case 88: _skippedView = try reader.bool()
+        case 160: _idFloor = try reader.int64()
+        case 170: try reader.message(&_barrier)
+        case 178: try reader.message(&_delivered)
+        case 184: _endsInGap = try reader.bool()
+        case 194: try reader.message(&_held)
+        case 240: _nextFailoverEpoch = try reader.uint32()
+        default: try reader.keep(tag, &unknownFields)
+        }
       }
     }
-  }
 
-  /// From the last field to the first: a length is known when it is written.
-  func encode(into writer: inout MessageWriter) {
-    writer.write(unknownFields)
-    writer.message(194, _held)
-    if self.endsInGap { writer.bool(184, self.endsInGap) }
-    writer.message(178, _delivered)
-    writer.message(170, _barrier)
-    if self.idFloor != 0 { writer.int64(160, self.idFloor) }
-    if self.skippedView { writer.bool(88, self.skippedView) }
-    if self.readsView { writer.bool(80, self.readsView) }
-    if self.wantsSave { writer.bool(72, self.wantsSave) }
-    if !self.properties.isEmpty { writer.bytes(66, self.properties) }
-    if self.isResync { writer.bool(56, self.isResync) }
-    if self.isFlagged { writer.bool(48, self.isFlagged) }
-    writer.message(42, _acknowledged)
-    writer.message(34, _start)
-    writer.message(26, _generation)
-    if self.deletedEpoch != 0 { writer.int64(16, self.deletedEpoch) }
-    if !self.subscription.isEmpty { writer.string(10, self.subscription) }
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if _nextFailoverEpoch != 0 { writer.uint32(240, _nextFailoverEpoch) }
+      writer.message(194, _held)
+      if _endsInGap { writer.bool(184, _endsInGap) }
+      writer.message(178, _delivered)
+      writer.message(170, _barrier)
+      if _idFloor != 0 { writer.int64(160, _idFloor) }
+      if _skippedView { writer.bool(88, _skippedView) }
+      if _readsView { writer.bool(80, _readsView) }
+      if _wantsSave { writer.bool(72, _wantsSave) }
+      if !_properties.isEmpty { writer.bytes(66, _properties) }
+      if _isResync { writer.bool(56, _isResync) }
+      if _isFlagged { writer.bool(48, _isFlagged) }
+      writer.message(42, _acknowledged)
+      writer.message(34, _start)
+      writer.message(26, _generation)
+      if _deletedEpoch != 0 { writer.int64(16, _deletedEpoch) }
+      if !_subscription.isEmpty { writer.string(10, _subscription) }
+    }
   }
 }
 

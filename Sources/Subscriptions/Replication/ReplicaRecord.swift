@@ -58,8 +58,11 @@ struct ReplicaRecord: Hashable, Sendable {
   /// The record after a seek in this region.
   /// - Parameter isEarliest: whether the seek went as far back as this region's log allows. It must not move a region forward
   ///     that still has older messages to deliver.
-  func reset(to anchor: Position, isEarliest: Bool, local: OriginKey, nowMs: Int64) -> ReplicaRecord {
-    var next = ReplicaRecord(generation.reset(in: local.region, nowMs: nowMs), anchor: anchor)
+  func reset(to anchor: Position, isEarliest: Bool, local: OriginKey, nowMs: Int64, failoverEpoch: Int? = nil)
+    -> ReplicaRecord
+  {
+    var next = ReplicaRecord(
+      generation.reset(in: local.region, nowMs: nowMs, failoverEpoch: failoverEpoch), anchor: anchor)
     let startedLate = excluded?.contains { $0.key != local && $0.value > start?[$0.key] ?? .earliest } != false
     let hasGaps = acknowledged.entries.values.contains { $0.spans.count > 1 }
     if isEarliest, hasPassedUnacknowledged || startedLate || hasGaps { next.startLimit = start ?? [:] }

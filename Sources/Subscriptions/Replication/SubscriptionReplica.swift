@@ -13,6 +13,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// What each other region has not been told.
   package let reporter: SubscriptionReporter
   package var idFloor: MessageIDFloor
+  /// Returns the namespace's failover epoch.
+  package var failoverEpoch: () -> Int = { 0 }
+  /// The regions that answered the last report with a refusal.
+  package var refusingRegions: Set<String> = []
 
   private(set) var record: ReplicaRecord
   /// Increases whenever the record is replaced.
@@ -61,6 +65,13 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// The index is not needed up to here.
   package var translated: Position { record.translated }
   package var hasEarlyAcknowledgements: Bool { !record.early.isEmpty }
+
+  /// Deletions and resets from before this failover epoch do not apply to the copy.
+  package var usedInEpoch: Int {
+    let used: Int = max(Int(cursor.properties[.usedAfterTakeover] ?? 0), generation.failoverEpoch ?? 0)
+    // A restored subscription can bring the higher epochs of another namespace.
+    return min(used, failoverEpoch())
+  }
 
   /// Whether the subscription continues in the compacted view, or its consumer would.
   var readsView: Bool {
@@ -114,6 +125,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
     save()
   }
 
+  /// A consumer is attached after the forced failover that began `epoch`.
+  package func used(afterTakeover epoch: Int) {
+    guard Int64(epoch) != (cursor.properties[.usedAfterTakeover] ?? 0) else { return }
+    cursor.properties[.usedAfterTakeover] = Int64(epoch)
+  }
+
   /// A `readCompacted` consumer has passed entries, including those that compaction removed.
   func passedCompacted() {
     if record.viewStage == .reading || record.excluded == nil { view.consumedBefore = viewStart }
@@ -132,7 +149,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// The cursor was just reset. Both changes are saved in one record.
   func wasReset(nowMs: Int64) {
     let isEarliest = index.log.position(before: cursor.markDelete.advanced(by: 1)) == nil
-    replace(record.reset(to: cursor.markDelete, isEarliest: isEarliest, local: index.local, nowMs: nowMs))
+    replace(
+      record.reset(
+        to: cursor.markDelete, isEarliest: isEarliest, local: index.local, nowMs: nowMs, failoverEpoch: failoverEpoch())
+    )
   }
 
   /// Keeps the subscription although another region has deleted it. That region then creates it again.
@@ -255,7 +275,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
     // Afterwards, so that they do not get the messages that this report acknowledges.
     defer { disconnectConsumersBelowFloor() }
     var isRestarted = false
-    switch generation.relation(of: progress.generation, isInUse: subscription?.consumers.isEmpty == false) {
+    let isInUse: Bool = subscription?.consumers.isEmpty == false
+    switch generation.relation(of: progress.generation, isInUse: isInUse, usedIn: usedInEpoch) {
     case .concurrent:
       outlive(deletion: progress.generation.epoch - 1)
       return .resync

@@ -39,7 +39,7 @@ package struct SubscriptionReport: Hashable, Sendable {
 
   package enum Content: Hashable, Sendable {
     case progress(Progress)
-    case deleted(epoch: Int64)
+    case deleted(epoch: Int64, failoverEpoch: Int? = nil)
   }
 
   package var subscription: String
@@ -74,7 +74,9 @@ package struct SubscriptionReport: Hashable, Sendable {
       : nil
     content =
       coded.deletedEpoch > 0
-      ? .deleted(epoch: coded.deletedEpoch)
+      ? .deleted(
+        epoch: coded.deletedEpoch, failoverEpoch: SubscriptionGeneration.decoded(failoverEpoch: coded.nextFailoverEpoch)
+      )
       : .progress(
         Progress(
           generation: try SubscriptionGeneration(coded.generation), start: try MessageSet(coded.start).ends,
@@ -89,7 +91,9 @@ package struct SubscriptionReport: Hashable, Sendable {
     var coded = CodedReport()
     coded.subscription = subscription
     switch content {
-    case .deleted(let epoch): coded.deletedEpoch = epoch
+    case .deleted(let epoch, let failoverEpoch):
+      coded.deletedEpoch = epoch
+      coded.nextFailoverEpoch = SubscriptionGeneration.encoded(failoverEpoch: failoverEpoch)
     case .progress(let progress):
       (coded.generation, coded.start) = (progress.generation.coded, MessageSet(through: progress.start).coded)
       (coded.acknowledged, coded.properties) = (progress.acknowledged.coded, .init(progress.properties))

@@ -9,19 +9,22 @@ package struct SubscriptionTombstones: Sendable {
   /// Beyond this size the oldest are dropped. Such a subscription comes back from a region that missed its deletion.
   static let maximumBytes: Int = 64 << 10
 
-  private var tombstones: NameMap<(epoch: Int64, confirmedBy: Set<String>)> = [:]
+  private var tombstones: NameMap<(epoch: Int64, failoverEpoch: Int?, confirmedBy: Set<String>)> = [:]
 
   package init() {}
 
   package init(decoding bytes: [UInt8]) throws {
     for deletion in try CodedDeletions(serializedBytes: bytes).deletions {
-      tombstones[deletion.subscription] = (min(deletion.deletedEpoch, 1 << 61), [])
+      let failoverEpoch: Int? = SubscriptionGeneration.decoded(failoverEpoch: deletion.nextFailoverEpoch)
+      tombstones[deletion.subscription] = (min(deletion.deletedEpoch, 1 << 61), failoverEpoch, [])
     }
   }
 
   package var encoded: [UInt8] {
     var coded = CodedDeletions()
-    coded.deletions = oldestFirst.map { SubscriptionReport($0.name, .deleted(epoch: $0.epoch)).coded }
+    coded.deletions = oldestFirst.map {
+      SubscriptionReport($0.name, .deleted(epoch: $0.epoch, failoverEpoch: failoverEpoch(of: $0.name))).coded
+    }
     return coded.encoded
   }
 
@@ -30,9 +33,12 @@ package struct SubscriptionTombstones: Sendable {
   /// The epoch of the subscription's deletion.
   package subscript(name: String) -> Int64? { tombstones[name]?.epoch }
 
-  package mutating func add(_ name: String, epoch: Int64) {
+  /// The namespace's failover epoch in which the subscription was deleted; nil if that is unknown.
+  package func failoverEpoch(of name: String) -> Int? { tombstones[name]?.failoverEpoch }
+
+  package mutating func add(_ name: String, epoch: Int64, failoverEpoch: Int? = nil) {
     guard epoch > self[name] ?? 0 else { return }
-    tombstones[name] = (epoch, [])
+    tombstones[name] = (epoch, failoverEpoch, [])
     var size = 0
     for (name, _) in oldestFirst.reversed() {
       size += name.utf8.count + 16

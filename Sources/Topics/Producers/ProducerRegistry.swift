@@ -94,7 +94,13 @@ package struct ProducerRegistry: Sendable {
       }
     }
     if let subscription = spec.initialSubscription, !subscription.isEmpty {
-      _ = try await topic.subscriptions.open(subscription, initial: .earliest, properties: [:])
+      do {
+        try await topic.subscriptions.confirm(
+          topic.subscriptions.open(subscription, initial: .earliest, properties: [:], needsQuorum: true))
+      } catch {
+        try await removeProducer(grant.producer)
+        throw error
+      }
     }
     if let ticket { grant.topicEpoch = ticket.topicEpoch }
     return grant

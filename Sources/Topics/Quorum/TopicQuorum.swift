@@ -265,6 +265,11 @@ final class TopicQuorum: @unchecked Sendable {
     for (_, waiter) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) { waiter.completion(false) }
   }
 
+  // MARK: Subscriptions
+
+  /// The regions that a receipt needs, including this one; nil unless the rule is synchronous.
+  var synchronousRegions: Int? { gate.round == 0 ? nil : gate.rule?.regions }
+
   // MARK: Readers
 
   /// Whether entries of an earlier owner, which may have sent their receipts, are still to be judged.

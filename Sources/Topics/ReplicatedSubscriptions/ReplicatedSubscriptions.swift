@@ -67,6 +67,7 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
       self?.changed.insert(Name(name))
       self?.schedule()
     }
+    replica.failoverEpoch = { [weak topic] in topic?.subscriptionSync.failoverEpoch ?? 0 }
     subscription.replica = replica
     revokeDeletion(of: subscription)
     hasReplicas = true
@@ -106,9 +107,9 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
   // MARK: Tombstones
 
   /// Durable when it returns.
-  func recordDeletion(of name: String, epoch: Int64, knownBy region: String? = nil) async throws {
+  func recordDeletion(of name: String, epoch: Int64, failoverEpoch: Int?, knownBy region: String? = nil) async throws {
     updateTombstones {
-      $0.add(name, epoch: epoch)
+      $0.add(name, epoch: epoch, failoverEpoch: failoverEpoch)
       if let region { $0.confirm(name, epoch: epoch, by: region) }
     }
     schedule()

@@ -126,8 +126,8 @@ final class ReportInbox: @unchecked Sendable {
       }
       switch report.content {
       case .progress(let progress): return try await apply(progress, to: report.subscription, from: region, in: topic)
-      case .deleted(let epoch):
-        try await delete(report.subscription, epoch: epoch, from: region, in: topic)
+      case .deleted(let epoch, let failoverEpoch):
+        try await delete(report.subscription, epoch: epoch, failoverEpoch: failoverEpoch, from: region, in: topic)
         return .applied(backlogEntries: 0, excluded: [:])
       }
     } catch is SubscriptionError {
@@ -164,24 +164,27 @@ final class ReportInbox: @unchecked Sendable {
     return existing == nil && !progress.isResync ? .resync : reply
   }
 
-  private static func delete(_ name: String, epoch: Int64, from region: String, in topic: Topic) async throws {
+  private static func delete(_ name: String, epoch: Int64, failoverEpoch: Int?, from region: String, in topic: Topic)
+    async throws
+  {
     let host = topic.subscriptionSync.requireHost()
     guard let subscription = topic.subscriptions[name], !subscription.isClosed, subscription.isReplicated,
       let replica = subscription.replica
     else {
       // Three regions that each stored an old tombstone again would pass it round forever.
       guard epoch > WallClock.nowMs() - SubscriptionTombstones.lifetimeMs else { return }
-      return try await host.recordDeletion(of: name, epoch: epoch, knownBy: region)
+      return try await host.recordDeletion(of: name, epoch: epoch, failoverEpoch: failoverEpoch, knownBy: region)
     }
     guard replica.generation.isDeleted(by: epoch) else { return }
     // A consumer that is disconnected would create the subscription again at the end of the topic, and skip its backlog.
-    guard subscription.consumers.isEmpty else {
+    // So would one that has used it since the deleting region was replaced.
+    guard subscription.consumers.isEmpty, (failoverEpoch ?? .max) >= replica.usedInEpoch else {
       replica.outlive(deletion: epoch)
       return try await subscription.cursor.flush()
     }
     // The cursor goes first: the sender repeats its report until the tombstone is saved too.
     try await subscription.delete(force: false)
-    try await host.recordDeletion(of: name, epoch: epoch, knownBy: region)
+    try await host.recordDeletion(of: name, epoch: epoch, failoverEpoch: failoverEpoch, knownBy: region)
     try await topic.subscriptions.forget(subscription)
     topic.logger.info(
       "deleted a subscription that was deleted in another region",

@@ -7,7 +7,13 @@ import Subscriptions
 /// Sends the reports of one topic's subscriptions to one region. Each subscription has at most one report in flight, and waits for
 /// no other subscription's reads. Confined to the topic's loop.
 final class ReportSender: @unchecked Sendable {
-  private typealias Waiting = (report: [UInt8], reply: CheckedContinuation<SubscriptionReply, Never>)
+  private struct Answer: Sendable {
+    let reply: SubscriptionReply
+    /// False if the reply only stands for a failure of the link.
+    var isFromRegion: Bool = true
+  }
+
+  private typealias Waiting = (report: [UInt8], reply: CheckedContinuation<Answer, Never>)
 
   /// The size that a report aims for.
   private static let reportBytes: Int = 128 << 10
@@ -32,7 +38,10 @@ final class ReportSender: @unchecked Sendable {
     guard !due.isEmpty || !deletions.isEmpty else { return }
     let route: ReportRoute? = topic.subscriptionSync.reportRoute(to: region)
     guard case .open(let maxBytes) = route else {
-      for (_, replica) in due { replica.reporter.suspend(region) }
+      for (_, replica) in due {
+        replica.reporter.suspend(region)
+        replica.refusingRegions.remove(region)
+      }
       guard case .closed = route else { return }
       topic.subscriptionSync.transport(to: region)?.wake()
       // No event announces that relays can take over from the stream.
@@ -40,8 +49,10 @@ final class ReportSender: @unchecked Sendable {
       return
     }
     for (name, epoch) in deletions {
+      let report = SubscriptionReport(
+        name, .deleted(epoch: epoch, failoverEpoch: host.tombstones.failoverEpoch(of: name)))
       start(name, of: topic, host) { [self] in
-        guard case .applied = await exchange(SubscriptionReport(name, .deleted(epoch: epoch)), of: topic) else {
+        guard case .applied = await exchange(report, of: topic).reply else {
           await pauseUnlessCancelled(for: .seconds(1))
           return false
         }
@@ -86,7 +97,10 @@ final class ReportSender: @unchecked Sendable {
         progress.barrier = topic.transactionAcknowledgements.barrier(of: subscription, stream: stream)
         report.content = .progress(progress)
       }
-      reply = await exchange(report, of: topic)
+      let answer: Answer = await exchange(report, of: topic)
+      replica.refusingRegions.remove(region)
+      if answer.isFromRegion, case .refused = answer.reply { replica.refusingRegions.insert(region) }
+      reply = answer.reply
     } catch {
       reply = error is SubscriptionError ? .busy : .refused("failed to prepare the report: \(error)")
     }
@@ -94,7 +108,7 @@ final class ReportSender: @unchecked Sendable {
   }
 
   /// The reports that are ready in one turn of the loop share a message.
-  private func exchange(_ report: SubscriptionReport, of topic: Topic) async -> SubscriptionReply {
+  private func exchange(_ report: SubscriptionReport, of topic: Topic) async -> Answer {
     await withCheckedContinuation { continuation in
       if waiting.isEmpty { topic.eventLoop.execute { self.flush(topic) } }
       waiting.append((report.encoded, continuation))
@@ -104,7 +118,7 @@ final class ReportSender: @unchecked Sendable {
   private func flush(_ topic: Topic) {
     while !waiting.isEmpty {
       guard case .open(let maxBytes) = topic.subscriptionSync.reportRoute(to: region) else {
-        waiting.removeLast().reply.resume(returning: .resync)
+        waiting.removeLast().reply.resume(returning: Answer(reply: .resync, isFromRegion: false))
         continue
       }
       var size = 0
@@ -114,23 +128,24 @@ final class ReportSender: @unchecked Sendable {
           return size <= maxBytes
         })
       guard !batch.isEmpty else {
-        waiting.removeFirst().reply.resume(returning: .refused("the report exceeds the maxMessageSize of \(region)"))
+        waiting.removeFirst().reply.resume(
+          returning: Answer(reply: .refused("the report exceeds the maxMessageSize of \(region)")))
         continue
       }
       waiting.removeFirst(batch.count)
       topic.subscriptionSync.send(reports: batch.map(\.report), to: region).whenComplete { result in
-        for (index, item) in batch.enumerated() { item.reply.resume(returning: Self.reply(index, of: result)) }
+        for (index, item) in batch.enumerated() { item.reply.resume(returning: Self.answer(index, of: result)) }
       }
     }
   }
 
-  private static func reply(_ index: Int, of result: Result<[[UInt8]], any Error>) -> SubscriptionReply {
+  private static func answer(_ index: Int, of result: Result<[[UInt8]], any Error>) -> Answer {
     do {
       let replies = try result.get()
-      return index < replies.count
-        ? try SubscriptionReply(decoding: replies[index]) : .refused("the reply is incomplete")
+      guard index < replies.count else { return Answer(reply: .refused("the reply is incomplete")) }
+      return Answer(reply: try SubscriptionReply(decoding: replies[index]))
     } catch {
-      return .refused("\(error)")
+      return Answer(reply: .refused("\(error)"), isFromRegion: false)
     }
   }
 }

@@ -56,6 +56,15 @@ package struct SubscriptionSync: Sendable {
     topic.sharedPolicies.value.plan.remoteClusters.filter { reportRoute(to: $0) != .pulsar }
   }
 
+  var failoverEpoch: Int { topic.sharedPolicies.value.common.home?.epoch ?? 0 }
+
+  /// Protects a subscription that has consumers from what a replaced region has done to its copy.
+  func noteConsumers(of subscription: Subscription) {
+    guard !subscription.consumers.isEmpty, topic.sharedPolicies.value.common.home?.isActive(topic.localCluster) == true
+    else { return }
+    subscription.replica?.used(afterTakeover: topic.lastUndrainedEpoch)
+  }
+
   // MARK: Turning it on and off
 
   /// Why this broker replicates no subscription; nil if it does. Their flags stay stored.
@@ -77,6 +86,7 @@ package struct SubscriptionSync: Sendable {
       requireHost().track(subscription)
     }
     subscription.replica?.reporter.setRegions(subscription.isReplicated ? regions : [])
+    noteConsumers(of: subscription)
     // Reports that wait for a stream may now have a path.
     if topic.sharedPolicies.value.plan.relay != nil { state.host?.schedule() }
   }
@@ -88,7 +98,8 @@ package struct SubscriptionSync: Sendable {
     else { return nil }
     let deletion = requireHost().tombstones[name]
     return SubscriptionReplica.initial(
-      SubscriptionGeneration(in: topic.localCluster, startedAtMs: WallClock.nowMs(), after: deletion))
+      SubscriptionGeneration(
+        in: topic.localCluster, startedAtMs: WallClock.nowMs(), after: deletion, failoverEpoch: failoverEpoch))
   }
 
   /// Sets a subscription's own flag, which overrides the namespace policy. Durable when it returns. Throws ``BrokerError``.
@@ -138,7 +149,7 @@ package struct SubscriptionSync: Sendable {
     try await topic.inTask { _ in
       guard subscription.isReplicated, let generation = subscription.replica?.generation else { return }
       try await requireHost().recordDeletion(
-        of: subscription.name, epoch: generation.nextEpoch(nowMs: WallClock.nowMs()))
+        of: subscription.name, epoch: generation.nextEpoch(nowMs: WallClock.nowMs()), failoverEpoch: failoverEpoch)
     }
   }
 

@@ -78,7 +78,11 @@ package struct SubscriptionRegistry: Sendable {
     _ spec: SubscribeSpec, _ policies: EffectivePolicies, _ sink: any ConsumerSink & Sendable
   ) async throws -> SubscriptionConsumer {
     let subscription = try await subscription(for: spec, policies)
+    let hasWaited: Bool = spec.isDurable ? try await confirm(subscription) : false
     return try await topic.onLoop { topic in
+      if hasWaited, let home = topic.fence?.home, home.access(for: .consumer, in: topic.localCluster) != .serve {
+        throw BrokerError.notReady("Namespace \(topic.name.namespace) is failing over: look the topic up again")
+      }
       do {
         if spec.options.wantsCompacted { subscription.useCompaction(topic.compactor.use()) }
         if let home = topic.fence?.home, home.takeover != nil, spec.options.idEpoch != nil {
@@ -93,6 +97,7 @@ package struct SubscriptionRegistry: Sendable {
         // Its client would discard the shared IDs once the namespace has caught up with its epoch.
         if options.isInSeries, options.idEpoch != spec.options.idEpoch { topic.marks.note(.rivalActivation) }
         subscription.noteUse()
+        topic.subscriptionSync.noteConsumers(of: subscription)
         if spec.type == .shared || spec.type == .keyShared {
           RoleHolders.probePredecessor(of: consumer, among: subscription.consumers)
         }
@@ -132,7 +137,8 @@ package struct SubscriptionRegistry: Sendable {
         .subscriptionNotFound, "Subscription \(spec.subscription) does not exist and automatic creation is disabled")
     }
     return try await open(
-      spec.subscription, initial: initial, properties: spec.properties, isReplicated: spec.isReplicated)
+      spec.subscription, initial: initial, properties: spec.properties, isReplicated: spec.isReplicated,
+      needsQuorum: true)
   }
 
   /// A reader's subscription lives in memory only, and ends when its consumer goes for good.
@@ -171,9 +177,10 @@ package struct SubscriptionRegistry: Sendable {
   }
 
   /// The durable subscription `name`, which is made if there is none. Throws ``BrokerError``.
+  /// - Parameter needsQuorum: whether ``confirm(_:failingAs:)`` is to wait for the copies of a new one.
   package func open(
     _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool = false,
-    isExempt: Bool = false, replication: CursorReplication? = nil
+    isExempt: Bool = false, replication: CursorReplication? = nil, needsQuorum: Bool = false
   ) async throws -> Subscription {
     try requireSubscriptionName(name)
     let future = try await topic.onLoop { topic -> EventLoopFuture<Subscription> in
@@ -190,9 +197,13 @@ package struct SubscriptionRegistry: Sendable {
       let replication =
         isExempt ? nil : replication ?? topic.subscriptionSync.initialReplication(of: name, isFlagged: isReplicated)
       let flag: Bool? = isExempt ? false : isReplicated ? true : nil
+      let unconfirmedEpoch: Int? =
+        needsQuorum && replication != nil && SubscriptionQuorum(of: topic) != nil
+        ? topic.subscriptionSync.failoverEpoch : nil
       promise.completeWithTask {
         try await openCursor(
-          name, initial: initial, properties: properties, isReplicated: flag, replication: replication)
+          name, initial: initial, properties: properties, isReplicated: flag, replication: replication,
+          unconfirmedEpoch: unconfirmedEpoch)
       }
       return promise.futureResult
     }
@@ -201,9 +212,18 @@ package struct SubscriptionRegistry: Sendable {
     return subscription
   }
 
+  /// Waits until a synchronous quorum has a new subscription, and returns whether it was new. Throws ``BrokerError``.
+  /// - Parameter kind: of the error after the timeout. Clients retry the default without closing their connection.
+  @discardableResult
+  package func confirm(_ subscription: Subscription, failingAs kind: BrokerError.Kind = .persistence) async throws
+    -> Bool
+  {
+    try await topic.inTask { try await $0.awaitQuorum(for: subscription, failingAs: kind) }
+  }
+
   private func openCursor(
     _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool?,
-    replication: CursorReplication?
+    replication: CursorReplication?, unconfirmedEpoch: Int?
   ) async throws -> Subscription {
     let limits = try await topic.onLoop { $0.subscriptions.limits() }
     let result: Result<Subscription, any Error>
@@ -211,7 +231,8 @@ package struct SubscriptionRegistry: Sendable {
       if replication == nil { try await topic.marks.save(.unreplicatedSubscription) }
       let subscription = try await Subscription.open(
         topic: topic.name, name: name, log: topic.log, initial: initial, configuration: limits, properties: properties,
-        isReplicated: isReplicated, replication: replication, wallClockMs: { WallClock.nowMs() })
+        isReplicated: isReplicated, replication: replication, unconfirmedEpoch: unconfirmedEpoch,
+        wallClockMs: { WallClock.nowMs() })
       result = .success(subscription)
     } catch  where !topic.log.canStoreCursor(named: name) {
       result = .failure(BrokerError.badRequest("The names of the subscription and its topic are too long together"))

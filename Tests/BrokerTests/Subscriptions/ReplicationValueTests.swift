@@ -105,6 +105,18 @@ private func applied(_ record: ReplicaRecord, onlyForAP: Int64? = nil) -> [Int64
     #expect(!SubscriptionGeneration(in: "ap", startedAtMs: 900).isDeleted(by: deletion))
   }
 
+  @Test func aResetFromBeforeAFailoverDoesNotMoveACopyThatWasUsedSince() throws {
+    let reset = try SubscriptionGeneration(generation.reset(in: "us", nowMs: 500, failoverEpoch: 0).coded)
+    #expect(generation.relation(of: reset, usedIn: 0) == .newer)
+    #expect(generation.relation(of: reset, usedIn: 1) == .concurrent)
+    #expect(generation.relation(of: generation.reset(in: "us", nowMs: 500), usedIn: 1) == .newer)
+    let substitute = SubscriptionGeneration(in: "eu", startedAtMs: 900, failoverEpoch: 1)
+    #expect(substitute.relation(of: reset, usedIn: 1) == .newer)
+    var tombstones = SubscriptionTombstones()
+    tombstones.add("s", epoch: 10, failoverEpoch: 0)
+    #expect(try SubscriptionTombstones(decoding: tombstones.encoded).failoverEpoch(of: "s") == 0)
+  }
+
   @Test func aCreationAfterADeletionMovesOnlyTheCopiesThatWereDeleted() {
     let created = SubscriptionGeneration(in: "us", startedAtMs: 300, after: 200)
     #expect(generation.relation(of: created) == .newer)
