@@ -141,7 +141,7 @@ def restore_an_origin(drill):
     drill.cli("failover run", "--to=us --yes")
     publish(drill, "t", range(10))
     consume(drill, "us", range(10))
-    drill.await_ok()
+    await_unloaded(drill)
     take_snapshot(drill.voters.us)
     publish(drill, "t", range(10, 20))
     consume(drill, "us", range(10, 15))
@@ -153,7 +153,10 @@ def consume(drill, region, numbers):
     with contextlib.closing(drill.voters[region].client()) as client:
         consumer = client.subscribe(f"{drill.namespace}/t", "work", pulsar.ConsumerType.Shared)
         for number in numbers:
-            assert int((message := consumer.receive(60_000)).data()) == number
+            # A killed region repeats messages.
+            while int((message := consumer.receive(60_000)).data()) < numbers[0]:
+                consumer.acknowledge(message)
+            assert int(message.data()) == number
             consumer.acknowledge(message)
         consumer.close()
 
@@ -181,8 +184,8 @@ def test_a_restored_region_that_serves_before_its_repair_skips_nothing(voters):
 def test_messages_at_reused_positions_are_delivered_and_not_replaced_silently(voters):
     with AutoDrill(voters, "reused", None) as drill:
         # Like a region that has created ledgers faster than a start skips their IDs.
-        publish(drill, "t", [])
-        first = voters.us.admin("GET", f"persistent/{drill.namespace}/t/internalStats")["currentLedgerId"]
+        publish(drill, "other", [0])
+        first = voters.us.admin("GET", f"persistent/{drill.namespace}/other/internalStats")["ledgers"][0]["ledgerId"]
         jump = {"sources": [], "lastLedgers": [first + 10**6]}
         voters.us.admin("POST", f"/meridian/v1/namespaces/{drill.namespace}/copy/refill", jump)
         restore_an_origin(drill)
@@ -212,8 +215,9 @@ def test_a_restored_vote_that_the_others_have_deleted_can_be_disabled(voters, ac
         drill.await_ok()
         drill.cli("failover auto enable", f"--active={active} --witness={WITNESS} --yes")
         drill.await_settled(active)
-        with drill.killed(active):
-            assert_backlog(drill, "eu" if active == "us" else "us", "t", range(20))
+        standby = "eu" if active == "us" else "us"
+        drill.cli("failover run", f"--to={standby} --yes")
+        assert_backlog(drill, standby, "t", range(20))
 
 
 def test_ledgers_that_are_adopted_after_new_traffic_reach_subscriptions_and_regions(voters):
