@@ -4,13 +4,17 @@ import EventLoops
 final class EntryLogs: Sendable {
   private struct State {
     var directories: [UInt32: String] = [:]
-    var readers: [UInt32: EntryLogReader] = [:]
+    var readers: [UInt32: (reader: EntryLogReader, lastUse: UInt64)] = [:]
+    var uses: UInt64 = 0
     var open: Set<UInt32> = []
     var nextID: UInt32 = 1
     var avoided: Set<String> = []
     /// Of complete logs: they grow no more.
     var sizes: [UInt32: Int] = [:]
   }
+
+  /// Each holds a file descriptor. Opening a log again costs little beside reading from it.
+  private static let mostReaders: Int = 16
 
   private let directories: [String]
   private let environment: StorageEnvironment
@@ -106,7 +110,12 @@ final class EntryLogs: Sendable {
 
   /// A reader of the log.
   func reader(_ logID: UInt32) throws(BookieError) -> EntryLogReader {
-    if let known = state.withLockedValue({ $0.readers[logID] }) { return known }
+    let known: EntryLogReader? = state.withLockedValue { state in
+      state.uses += 1
+      state.readers[logID]?.lastUse = state.uses
+      return state.readers[logID]?.reader
+    }
+    if let known { return known }
     guard let path = path(logID) else {
       throw .damaged(
         path: EntryLogFormat.fileName(logID), "the index references this entry log, but the file is missing")
@@ -114,7 +123,13 @@ final class EntryLogs: Sendable {
     let reader = try EntryLogReader(path: path, logID: logID, files: environment.files)
     state.withLockedValue { state in
       // One that is kept holds the file, and its space, even when its name is gone.
-      if state.directories[logID] != nil { state.readers[logID] = reader }
+      guard state.directories[logID] != nil else { return }
+      if state.readers.count >= Self.mostReaders,
+        let oldest: UInt32 = state.readers.min(by: { $0.value.lastUse < $1.value.lastUse })?.key
+      {
+        state.readers[oldest] = nil
+      }
+      state.readers[logID] = (reader, state.uses)
     }
     return reader
   }

@@ -224,6 +224,23 @@ struct RemovalTests {
     rig.scrub()
   }
 
+  @Test("Only the readers of the logs that were read last stay open")
+  func readersAreLimited() throws {
+    let rig = try StorageRig()
+    let logs = try #require(rig.storage?.logs)
+    for _ in 0..<40 { try logs.create().finish() }
+    let ids = Array(logs.ids.suffix(40))
+    let busy = try logs.reader(ids[0])
+    weak var idle: EntryLogReader?
+    idle = try logs.reader(ids[1])
+    #expect(idle != nil)
+    for id in ids.dropFirst(2) {
+      _ = try logs.reader(id)
+      #expect(try logs.reader(ids[0]) === busy)
+    }
+    #expect(idle == nil)
+  }
+
   @Test("A reader that is opened while its log is removed is not kept")
   func readerOfRemovedLog() throws {
     let rig = try StorageRig()
