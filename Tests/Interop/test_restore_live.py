@@ -101,6 +101,24 @@ def test_repeating_a_restore_after_a_failover_finishes_it(voters, partitions):
         assert_backlog(drill, "us", "t", range(COUNT + 1))
 
 
+def test_the_standby_forgets_restored_sequence_ids_too(voters):
+    with AutoDrill(voters, "forget") as drill:
+        topic = f"{drill.namespace}/t"
+        with contextlib.closing(voters.us.client()) as client:
+            client.subscribe(topic, "work").close()
+            producer = client.create_producer(topic, producer_name="shop")
+            for _ in range(5):
+                producer.send(b"old")
+        Backup(drill).restore("us")
+        drill.await_ok()
+        drill.cli("failover run", "--to=eu --yes")
+        with contextlib.closing(voters.eu.client()) as client:
+            producer = client.create_producer(topic, producer_name="shop")
+            assert producer.last_sequence_id() == -1
+            producer.send(b"new", sequence_id=1)
+        assert stored(drill, "eu", "t") == 5 + COUNT + 1
+
+
 def test_a_topic_with_a_schema_reaches_the_quorum(voters):
     with AutoDrill(voters, "schema") as drill:
         assert "continues alone" not in Backup(drill, schema=pulsar.schema.StringSchema()).restore("us")

@@ -160,7 +160,7 @@ extension Replicator {
         let previous: Position = state.lastSent
         (stamp.ledgerID, stamp.entryID, stamp.storedAtMs) = (position.ledgerID, position.entryID, facts.storedAtMs)
         (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
-        stamp.publishEpoch = summary.localEpoch
+        (stamp.publishEpoch, stamp.isRestored) = (summary.localEpoch, summary.isRestored)
         guard let entry = OrdinaryEntry(bytes, summary), stream.canExtendRun(with: entry, stamped: stamp),
           !hasGaps || !state.remote.gaps.isSkipped(position),
           previous == position.predecessor
@@ -213,6 +213,7 @@ extension Replicator {
       origin?.grantEpoch = grantEpoch
       origin?.publishEpoch = header.brokerEntryMetadata?.localEpoch ?? 0
       origin?.fillsHole = header.brokerEntryMetadata?.fillsHole == true
+      origin?.isRestored = header.brokerEntryMetadata?.isRestored == true
       origin?.missing = chain.missing(
         between: previous, and: position, gaps: state.remote.gaps,
         isFirst: facts.localMessages == UInt64(clamping: facts.messages) + (transactions?.sent.leadingMessages ?? 0))

@@ -27,6 +27,8 @@ public struct BrokerEntryMetadataView: Hashable, Sendable {
   public var isAtomic: Bool = false
   /// Whether a local entry reuses the sequence ID of an aborted message, below its producer's last ID.
   public var fillsHole: Bool = false
+  /// Whether a local entry came from a backup. No region learns its sequence ID.
+  public var isRestored: Bool = false
 
   /// The failover epoch in which the entry was published, in any region; 0 before the first failover, or if it is not known.
   public var publishEpoch: Int { Int(origin?.publishEpoch ?? localEpoch) }
@@ -95,6 +97,7 @@ extension BrokerEntryMetadataView {
       case 8064: metadata.isVoid = try reader.bool()
       case 8072: metadata.isAtomic = try reader.bool()
       case 8120: metadata.fillsHole = try reader.bool()
+      case 8128: metadata.isRestored = try reader.bool()
       default: try reader.skip(tag)
       }
     }
@@ -117,6 +120,7 @@ extension BrokerEntryMetadataView {
       if isAtomic { size += ProtobufSize.field(8072, true) }
     }
     if fillsHole { size += ProtobufSize.field(8120, true) }
+    if isRestored { size += ProtobufSize.field(8128, true) }
     return size
   }
 
@@ -139,5 +143,6 @@ extension BrokerEntryMetadataView {
       if isAtomic { writer.field(8072, true) }
     }
     if fillsHole { writer.field(8120, true) }
+    if isRestored { writer.field(8128, true) }
   }
 }

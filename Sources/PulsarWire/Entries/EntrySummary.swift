@@ -9,6 +9,7 @@ package struct EntrySummary {
   package private(set) var localEpoch: UInt32 = 0
   /// Whether the entry is a message or a record of a transaction.
   package private(set) var isTransactional: Bool = false
+  package private(set) var isRestored: Bool = false
   fileprivate var fillsHole: Bool = false
   private var stamp: MessageFacts.Place = MessageFacts.Place()
 
@@ -31,6 +32,7 @@ package struct EntrySummary {
           isTransactional = true
           try reader.skip(tag)
         case 8120: fillsHole = try reader.bool()
+        case 8128: isRestored = try reader.bool()
         default: try reader.skip(tag)
         }
       }

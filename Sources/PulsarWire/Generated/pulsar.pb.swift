@@ -755,6 +755,10 @@ public struct ProtoMeridianOrigin: Message {
   public var fillsHole: Bool { get { _fillsHole ?? false } set { _fillsHole = newValue } }
   public var hasFillsHole: Bool { _fillsHole != nil }
   public mutating func clearFillsHole() { _fillsHole = nil }
+  /// The entry came from a backup, so the receiver does not learn its sequence ID.
+  public var restored: Bool { get { _restored ?? false } set { _restored = newValue } }
+  public var hasRestored: Bool { _restored != nil }
+  public mutating func clearRestored() { _restored = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _region: String?
@@ -768,6 +772,7 @@ public struct ProtoMeridianOrigin: Message {
   private var _grantEpoch: Int64?
   private var _publishEpoch: UInt32?
   private var _fillsHole: Bool?
+  private var _restored: Bool?
 
   public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -784,6 +789,7 @@ public struct ProtoMeridianOrigin: Message {
       case 80: _grantEpoch = try reader.int64()
       case 88: _publishEpoch = try reader.uint32()
       case 96: _fillsHole = try reader.bool()
+      case 104: _restored = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -792,6 +798,7 @@ public struct ProtoMeridianOrigin: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bool(104, _restored)
     writer.bool(96, _fillsHole)
     writer.uint32(88, _publishEpoch)
     writer.int64(80, _grantEpoch)

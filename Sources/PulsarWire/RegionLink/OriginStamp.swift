@@ -24,6 +24,8 @@ public struct OriginStamp: Hashable, Sendable {
   public var hasChain: Bool = false
   /// As ``BrokerEntryMetadataView/fillsHole`` in the origin.
   public var fillsHole: Bool = false
+  /// As ``BrokerEntryMetadataView/isRestored`` in the origin.
+  public var isRestored: Bool = false
   /// The failover epoch in which the entry was published; 0 before the first failover, or if it is not known.
   public var publishEpoch: UInt32 = 0
   /// What the origin left out since the previous entry; nearly always nil.
@@ -53,7 +55,7 @@ public struct OriginStamp: Hashable, Sendable {
       previousLedgerID: proto.hasPreviousLedgerID ? proto.previousLedgerID : -1,
       previousEntryID: proto.hasPreviousEntryID ? proto.previousEntryID : -1, storedAtMs: proto.storedAtMs)
     (hasChain, grantEpoch) = (proto.hasChain, proto.grantEpoch)
-    (publishEpoch, fillsHole) = (proto.publishEpoch, proto.fillsHole)
+    (publishEpoch, fillsHole, isRestored) = (proto.publishEpoch, proto.fillsHole, proto.restored)
     guard !proto.missing.isEmpty else { return }
     missing = proto.missing.map { MissingEntries(region: $0.region, ledgerID: $0.ledgerID, entryID: $0.entryID) }
   }
@@ -78,6 +80,7 @@ public struct OriginStamp: Hashable, Sendable {
     if grantEpoch != 0 { proto.grantEpoch = grantEpoch }
     if publishEpoch != 0 { proto.publishEpoch = publishEpoch }
     if fillsHole { proto.fillsHole = true }
+    if isRestored { proto.restored = true }
     proto.missing = (missing ?? []).map { note in
       .with { ($0.region, $0.ledgerID, $0.entryID) = (note.region, note.ledgerID, note.entryID) }
     }
@@ -108,6 +111,7 @@ extension OriginStamp {
       case 80: stamp.grantEpoch = try reader.int64()
       case 88: stamp.publishEpoch = try reader.uint32()
       case 96: stamp.fillsHole = try reader.varint() != 0
+      case 104: stamp.isRestored = try reader.varint() != 0
       default: try reader.skip(tag)
       }
     }
@@ -126,6 +130,7 @@ extension OriginStamp {
     if grantEpoch != 0 { size += ProtobufSize.field(80, grantEpoch) }
     if publishEpoch != 0 { size += ProtobufSize.field(88, UInt64(publishEpoch)) }
     if fillsHole { size += ProtobufSize.field(96, true) }
+    if isRestored { size += ProtobufSize.field(104, true) }
     return size
   }
 
@@ -142,5 +147,6 @@ extension OriginStamp {
     if grantEpoch != 0 { writer.field(80, grantEpoch) }
     if publishEpoch != 0 { writer.field(88, UInt64(publishEpoch)) }
     if fillsHole { writer.field(96, true) }
+    if isRestored { writer.field(104, true) }
   }
 }

@@ -11,6 +11,7 @@ package struct RunFrameBuilder {
     let ledgerID: Int64
     let grantEpoch: Int64
     let publishEpoch: UInt32
+    let isRestored: Bool
     var entryID: Int64
     var storedAtMs: Int64
   }
@@ -73,7 +74,7 @@ package struct RunFrameBuilder {
         command.firstEntrySize = UInt32(parts.readableBytes)
         run = Run(
           start: frames.writerIndex, ledgerID: origin.ledgerID, grantEpoch: origin.grantEpoch,
-          publishEpoch: origin.publishEpoch, entryID: origin.entryID,
+          publishEpoch: origin.publishEpoch, isRestored: origin.isRestored, entryID: origin.entryID,
           storedAtMs: origin.storedAtMs)
       }
       PulsarFrameEncoder.encode(command, payloadLength: parts.readableBytes, into: &frames)
@@ -98,6 +99,7 @@ package struct RunFrameBuilder {
     return origin.hasChain && !origin.fillsHole && origin.missing == nil && origin.grantEpoch == run.grantEpoch
       && origin.ledgerID == run.ledgerID && origin.entryID > run.entryID && origin.previousLedgerID == run.ledgerID
       && origin.previousEntryID == run.entryID && origin.publishEpoch == run.publishEpoch
+      && origin.isRestored == run.isRestored
   }
 
   /// Whether the open run has room for the entry, and the receiver's number for its schema version is known.

@@ -12,7 +12,7 @@ package struct RunHeaderTemplate {
       brokerTimestampMs: first.brokerTimestampMs, localMessages: first.localMessages, localBytes: first.localBytes)
     outer.overtakenBy = first.overtakenBy
     split = outer.encodedSize
-    shared.writeWithUnsafeMutableBytes(minimumWritableBytes: split + origin.region.utf8.count + 64) { room in
+    shared.writeWithUnsafeMutableBytes(minimumWritableBytes: split + origin.region.utf8.count + 80) { room in
       var writer: ProtobufWriter = ProtobufWriter(room)
       outer.write(to: &writer)
       writer.field(10, origin.region)
@@ -22,6 +22,7 @@ package struct RunHeaderTemplate {
       writer.field(64, true)
       if origin.grantEpoch != 0 { writer.field(80, origin.grantEpoch) }
       if origin.publishEpoch != 0 { writer.field(88, UInt64(origin.publishEpoch)) }
+      if origin.isRestored { writer.field(104, true) }
       return writer.count
     }
   }

@@ -116,6 +116,7 @@ extension TopicProgress {
       if let messages = broker.localMessages { counters.localMessages = UInt64(bitPattern: messages) }
       if let bytes = broker.localBytes { counters.localBytes = UInt64(bitPattern: bytes) }
       if let id, !replay(header, broker, of: id, at: entry.position) { deduplicates = false }
+      if broker.origin?.isRestored ?? broker.isRestored { deduplicates = false }
       if let origin = broker.origin {
         judge.origins.replay(origin)
         if deduplicates, origin.incarnation != 0, let metadata = try? MessageMetadataView(header.metadata) {

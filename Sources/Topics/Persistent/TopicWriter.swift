@@ -209,7 +209,8 @@ struct TopicWriter: Sendable {
         }
         accepted.append(pending)
         if !followers.isEmpty, let stamp = mark.origin {
-          topic.writerState.progress.judge.push(followers: followers, of: run, from: origin, deduplicates: deduplicates)
+          topic.writerState.progress.judge.push(
+            followers: followers, of: run, from: origin, deduplicates: deduplicates && !stamp.isRestored)
           add(followers, of: run, RunHeaderTemplate(after: header, origin: stamp), to: &entries, &accepted)
           index = followers.upperBound
         }

@@ -37,7 +37,7 @@ struct PublishJudge: Sendable {
       return deduplicates ? deduplicate(name, send, &pending, &mark) : .store
     case .stream(let key, _):
       let verdict = decide(send, run, ofStream: key, &pending, &mark)
-      if deduplicates, case .store = verdict, let origin = mark.origin {
+      if deduplicates, case .store = verdict, let origin = mark.origin, !origin.isRestored {
         mirror.push(
           OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), of: key, run.metadata(of: send),
           storedAtMs: origin.storedAtMs)

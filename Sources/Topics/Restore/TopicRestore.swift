@@ -62,6 +62,7 @@ package struct TopicRestore: Sendable {
     }
     var run: EntryRun = EntryRun(bodies: bytes, entries: entries.count, headBytes: entries.count * 36)
     var header: BrokerEntryMetadataView = BrokerEntryMetadataView()
+    header.isRestored = true
     let counters: [TopicCounters] = entries.map { entry in
       header.brokerTimestampMs = entry.storedAtMs
       let after: TopicCounters = topic.writer.stamp(recordOf: entry.body.count, messages: entry.messages, &header)
@@ -84,7 +85,7 @@ package struct TopicRestore: Sendable {
 
   package var compaction: TopicCompaction { topic.compactor.use() }
 
-  /// Afterwards no load replays the restored entries, so deduplication never learns their sequence IDs.
+  /// Afterwards no load replays the restored entries, from which an earlier release would learn sequence IDs.
   package func saveProgress() async throws {
     await topic.perform { topic in
       topic.snapshots.markChanged()

@@ -2,6 +2,7 @@ import Bytes
 import PulsarWire
 import TestSupport
 import Testing
+import TopicLog
 
 @testable import Topics
 
@@ -105,6 +106,33 @@ import Testing
     #expect(try contents(runs) == contents(receive(wire(entries, limit: 0))))
   }
 
+  @Test func restoredEntriesShareFramesOnlyWithEachOther() throws {
+    var stamps = (1...5).map { stamp($0) }
+    for index in 0..<3 { stamps[index].isRestored = true }
+    let runs = try receive(wire(stamps.map { (stored(), $0) }))
+    #expect(runs.map(\.count) == [3, 2])
+    #expect(runs.flatMap { $0.sends.map($0.origin) } == stamps)
+    #expect(OriginStamp(stamps[0].proto).isRestored)
+  }
+
+  @Test(arguments: [true, false], [true, false])
+  func aReplayLearnsNoSequenceIDsFromRestoredEntries(isRestored: Bool, isLocal: Bool) throws {
+    var (front, origin) = (BrokerEntryMetadataView(brokerTimestampMs: 9), stamp(1))
+    (origin.region, origin.incarnation, origin.isRestored) = ("us", 1, isRestored)
+    if isLocal { front.isRestored = isRestored } else { front.origin = origin }
+    var entry = ByteBuffer()
+    front.encode(into: &entry)
+    entry.writeImmutableBuffer(try EntryHeader.parse(stored()).producerBytes)
+    var progress = TopicProgress(maximumProducers: 10)
+    progress.judge.mirror.source = "us"
+    progress.replay(
+      LogEntry(position: Position(ledgerID: 1, entryID: 0), payload: entry, cumulativeLength: 0), deduplicates: true)
+    let last: Int64 = progress.judge.deduplication.lastPersisted("p")
+    let replicated: [Int64] = progress.judge.mirror.replicated.sequenceIDs(of: "p")
+    #expect(last == (isRestored ? -1 : 1))
+    #expect(replicated == (isRestored || isLocal ? [] : [1]))
+  }
+
   @Test func aDamagedOrForeignEntryEndsItsRun() throws {
     var damaged = stored()
     damaged.setInteger(UInt8(8), at: damaged.writerIndex - 1)
@@ -139,6 +167,7 @@ import Testing
   @Test func theTemplateWritesTheSameMetadata() throws {
     var origin = stamp(8)
     (origin.region, origin.incarnation, origin.grantEpoch) = ("us", .max, 3)
+    origin.isRestored = true
     let expected = BrokerEntryMetadataView(
       brokerTimestampMs: 5, index: 70, localMessages: 2, localBytes: 300, origin: origin)
     var entry = ByteBuffer()
