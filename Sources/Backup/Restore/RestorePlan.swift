@@ -191,11 +191,19 @@ package struct RestorePlan: OperationPlan {
       ("Messages whose own region list excludes \(region) are left out of", names { $0.restrictedEntries > 0 }),
       (
         "Late messages of a forced failover are left out if their key has a newer value, in",
-        names(where: \.hasLateValues)
+        names { $0.lateTreatment == .omitted }
+      ),
+      (
+        "Late messages of a forced failover are too many to reorder, and replace newer values for compacted reads, in",
+        names { $0.lateTreatment == .winning }
       ),
     ]
     var findings: [Finding] = lists.filter { !$0.items.isEmpty }.map {
       Finding(.operation, .warning, $0.text, items: $0.items.sorted())
+    }
+    if case let moved = names(where: { $0.lateTreatment == .moved }), !moved.isEmpty {
+      let text = "Late messages of a forced failover are restored before the new active region's messages, in"
+      findings.append(Finding(.operation, .notice, text, items: moved.sorted()))
     }
     findings += inbound?.findings(at: atMs, in: series.region) ?? []
     if !losses.isEmpty {

@@ -11,6 +11,8 @@ package struct SupersededMessages: Sendable {
   /// Maps a key to its index in `winners`.
   private var table: KeyTable = KeyTable()
   private var winners: [Precedence?] = []
+  /// Of each key's candidates, at the same index.
+  private var lowestEpochs: [Int32] = []
   private(set) var range: ClosedRange<Position>
   /// Of the candidates.
   private(set) var lowestEpoch: Int32 = .max
@@ -20,7 +22,9 @@ package struct SupersededMessages: Sendable {
     (self.order, self.onlyLate, range) = (order, onlyLate, first...first)
   }
 
-  var keyCount: Int { winners.count }
+  package var keyCount: Int { winners.count }
+  /// Whether a later epoch has written a candidate's key.
+  package var hasRivals: Bool { winners.indices.contains { (winners[$0]?.epoch ?? Int32.min) > lowestEpochs[$0] } }
 
   /// Extends the range over the next entries.
   package mutating func addCandidates(_ entries: LogEntries) {
@@ -31,9 +35,13 @@ package struct SupersededMessages: Sendable {
       lowestEpoch = min(lowestEpoch, precedence.epoch)
       EntryContents(entry.payload).forEachKeyedMessage(precedence) { message in
         let key: KeyTable.Digest = digest(message)
-        guard table.value(for: key) == nil else { return }
+        if let index: UInt32 = table.value(for: key) {
+          lowestEpochs[Int(index)] = min(lowestEpochs[Int(index)], precedence.epoch)
+          return
+        }
         table.set(UInt32(winners.count), for: key)
         winners.append(nil)
+        lowestEpochs.append(precedence.epoch)
       }
     }
   }

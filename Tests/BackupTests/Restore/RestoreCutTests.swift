@@ -83,7 +83,9 @@ import Testing
     #expect(elsewhere.cut.logs[log.id]?.restrictedEntries == 1)
   }
 
-  @Test(arguments: [true, false]) func onlyATableKeepsTrimmedKeysAndLosesLateValues(isTable: Bool) async throws {
+  @Test(arguments: [true, false]) func onlyATableKeepsTrimmedKeysAndLosesLateValuesThatCannotMove(isTable: Bool)
+    async throws
+  {
     var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
     var (newer, late) = (BrokerEntryMetadataView(), BrokerEntryMetadataView())
     (newer.localEpoch, late.overtakenBy) = (1, 1)
@@ -93,7 +95,33 @@ import Testing
     series.save(&log, at: 1000) { ($0.isCompacted, $0.trimmedThrough) = (isTable, ScriptedLog.position(0)) }
     try await series.endRound(at: 1000)
     let expected = isTable ? ["old", "k new", "x", "late"] : ["k new", "x", "k late", "late"]
-    #expect(try await series.restore(at: 1000).labels["t"] == expected)
+    let restored = try await series.restore(at: 1000, lateBytes: 0)
+    #expect(restored.labels["t"] == expected)
+    #expect(restored.cut.logs[log.id]?.lateTreatment == (isTable ? .omitted : .winning))
+  }
+
+  @Test(arguments: [true, false], [true, false])
+  func lateMessagesPrecedeLaterEpochsIfTheyShareAKey(isTable: Bool, sharesKey: Bool) async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    let labels = ["k0", "k1", "k3", "late2", "late1", "late0", "late1b", "x3"]
+    for (index, epoch) in [0, 1, 3, 2, 1, 0, 1, 3].enumerated() {
+      let isLate = labels[index].hasPrefix("late")
+      var front = BrokerEntryMetadataView()
+      (front.localEpoch, front.overtakenBy) = (UInt32(epoch), isLate ? 3 : 0)
+      log.add(labels[index], at: 500 + Int64(index), front: front) {
+        $0.partitionKey = isLate && !sharesKey ? labels[index] : "k"
+      }
+    }
+    let subscription = cursor("s", through: 3)
+    series.save(&log, at: 1000) { ($0.isCompacted, $0.subscriptions) = (isTable, [subscription]) }
+    try await series.endRound(at: 1000)
+    let restored = try await series.restore(at: 1000)
+    let ordered = ["k0", "late0", "k1", "late1", "late1b", "late2", "k3", "x3"]
+    let acknowledged: [Range<Int64>] = sharesKey ? [0..<1, 2..<3, 5..<7] : [0..<4]
+    let times: [Int64] = sharesKey ? [500, 501, 501, 502, 502, 502, 502, 507] : log.times
+    #expect(restored.labels["t"] == (sharesKey ? ordered : labels))
+    #expect(restored.subscriptions["t"]?.first?.acknowledged == acknowledged)
+    #expect(restored.times["t"] == times)
   }
 
   @Test func eachTimeHasItsOwnTopicAndSchemas() async throws {

@@ -52,6 +52,7 @@ struct ScriptedSeries {
   struct Restored {
     let cut: RestoreCut
     var labels: [String: [String]] = [:]
+    var times: [String: [Int64]] = [:]
     var subscriptions: [String: [RestoredSubscription]] = [:]
   }
 
@@ -96,16 +97,19 @@ struct ScriptedSeries {
         packs: [written], deletions: exchange(&deletions, with: [])))
   }
 
-  func restore(at timeMs: Int64, since: Int64? = nil, in region: String = "us") async throws -> Restored {
+  func restore(at timeMs: Int64, since: Int64? = nil, in region: String = "us", lateBytes: Int = 1 << 20) async throws
+    -> Restored
+  {
     let scope = CutScope(
       source: OriginKey(region: "us", incarnation: 1), base: coverage.bases[0], atMs: timeMs, targetRegion: region,
-      sinceMs: since, reachMs: 500)
+      sinceMs: since, reachMs: 500, lateBytes: lateBytes)
     let series = try await SeriesReader(store)
     let reader = CutReader(series: series, scope: scope, loop: MultiThreadedEventLoopGroup.singleton.next())
     let cut = try await reader.decide()
     var (restored, logs) = (Restored(cut: cut), cut.logs.mapValues { LogNumbering($0, source: scope.source) })
     try await reader.forEachRun(from: 1, where: cut.needs) { run, entries in
       let kept = logs[run.topic]?.add(try cut.restored(entries, of: run)) ?? []
+      restored.times[run.topic.name.localName, default: []] += kept.map(LogCut.storedAtMs)
       restored.labels[run.topic.name.localName, default: []] += try kept.map {
         try MessageMetadataView(EntryHeader.parse($0.payload).metadata).producerName
       }

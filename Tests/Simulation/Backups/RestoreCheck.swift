@@ -65,10 +65,33 @@ struct RestoreCheck {
     return nil
   }
 
-  /// The copy must be a subsequence of the log that has all required messages.
+  /// The index of a late message's copy, if the restore has put it before a later epoch, with that one's stamp.
+  private func moved(_ late: SeenMessage, to copies: [SeenMessage], from log: Chronicle.Log) -> Int? {
+    if let index = copies.firstIndex(where: { $0.content == late.content }) {
+      let hasSameStamp = log.messages.contains { $0.epoch > late.epoch && $0.content.stampMs == late.content.stampMs }
+      return hasSameStamp ? index : nil
+    }
+    return copies.firstIndex { copy in
+      var content: SeenMessage.Content = copy.content
+      content.stampMs = late.content.stampMs
+      guard content == late.content else { return false }
+      // Its producer may have sent it again in the later epoch.
+      let isSame: (SeenMessage) -> Bool = { $0.content == copy.content }
+      return copies.filter(isSame).count > log.messages.filter(isSame).count
+    }
+  }
+
+  /// Apart from moved late messages, the copy must be a subsequence of the log that has all required messages.
   private func difference(of copy: Chronicle.Log, from log: Chronicle.Log) -> String? {
-    var rest: ArraySlice<SeenMessage> = log.messages[...]
-    for message in copy.messages {
+    var (copies, rest): ([SeenMessage], ArraySlice<SeenMessage>) = (copy.messages, [])
+    for original in log.messages {
+      if original.isLate, let index = moved(original, to: copies, from: log) {
+        if let text = wrongAcknowledgement(of: copies.remove(at: index), original: original, in: log) { return text }
+      } else {
+        rest.append(original)
+      }
+    }
+    for message in copies {
       guard let index = rest.firstIndex(where: { $0.content == message.content }) else {
         if log.messages.contains(where: { $0.content == message.content }) { return "repeats or misplaces \(message)" }
         if !log.hasUnread, !rest.allSatisfy({ $0.content.stampMs <= message.content.stampMs }), !mayWithdraw {

@@ -6,7 +6,7 @@ import TopicLog
 final class SeenMessage: CustomStringConvertible {
   /// What a restore must not change.
   struct Content: Hashable {
-    let stampMs: Int64
+    var stampMs: Int64
     let producer: String
     let sequenceID: UInt64
     let publishTimeMs: Int64

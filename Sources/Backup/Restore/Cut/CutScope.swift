@@ -15,6 +15,8 @@ struct CutScope: Sendable {
   var order: CompactionOrder = .log
   /// How far beyond the time transactions are first followed. It affects only memory and speed.
   var reachMs: Int64 = 60_000
+  /// The memory for the late entries that are moved, in all logs together.
+  var lateBytes: Int = 256 << 20
 
   func includes(_ topic: TopicName) -> Bool {
     !topic.isSystemTopic && (topics.isEmpty || topics.contains(topic.partitionedTopic))

@@ -6,6 +6,10 @@ import TopicLog
 
 /// Which entries of one topic or partition are restored, and its subscriptions.
 struct LogCut: Sendable {
+  enum LateTreatment: Sendable {
+    case moved, omitted, winning
+  }
+
   let survey: LogSurvey
   private(set) var cursors: [Name: CursorCut]
   /// The first entry that was stored after the time.
@@ -18,6 +22,8 @@ struct LogCut: Sendable {
   private let withdrawn: WithdrawnMessages?
   private var chunks: IncompleteChunks = .init()
   private var superseded: SupersededMessages?
+  /// Nil if they need too much memory.
+  private var late: LateEntries? = LateEntries()
 
   init(_ survey: LogSurvey, sinceMs: Int64?) {
     (self.survey, cursors, withdrawn) = (survey, survey.cursors, survey.withdrawn)
@@ -28,7 +34,15 @@ struct LogCut: Sendable {
     end = survey.wasCreated ? .latest : .earliest
   }
 
-  var hasLateValues: Bool { superseded != nil }
+  /// Whether late messages have keys. After ``endRivals()``, whether a later epoch has also written one of those.
+  var hasLateValues: Bool { superseded?.keyCount ?? 0 > 0 }
+
+  /// What becomes of the late values; nil if they stay where they are and do no harm.
+  var lateTreatment: LateTreatment? {
+    guard hasLateValues else { return nil }
+    guard let late else { return survey.isCompacted ? .omitted : .winning }
+    return late.isEmpty ? nil : .moved
+  }
 
   func isBeforeStart(_ run: SavedRun) -> Bool { run.through <= after || run.latestMs ?? .max < sinceMs ?? .min }
 
@@ -62,16 +76,36 @@ struct LogCut: Sendable {
         usedSchemas.insert(number)
       }
     }
-    guard run.hasLate, survey.isCompacted, !entries.isEmpty else { return }
+    guard run.hasLate, !entries.isEmpty else { return }
     if superseded == nil { superseded = SupersededMessages(from: .earliest, scope.order, onlyLate: true) }
     superseded?.addCandidates(entries)
   }
 
-  mutating func addRivals(_ entries: LogEntries) { superseded?.addRivals(entries) }
+  /// - Parameter room: the memory that is left for late entries.
+  mutating func addRivals(_ entries: LogEntries, of run: SavedRun, scope: CutScope, room: inout Int) {
+    superseded?.addRivals(entries)
+    let kept: LogEntries = completeAndAllowed(entries, of: run, scope: scope)
+    room += late?.bytes ?? 0
+    late?.add(kept)
+    if late?.bytes ?? 0 > room { late = nil }
+    room -= late?.bytes ?? 0
+  }
 
-  /// Removes incomplete and restricted messages, and late values, which would win their keys once they have no epoch.
+  mutating func endRivals() {
+    if superseded?.hasRivals != true { (superseded, late) = (nil, nil) }
+  }
+
+  /// Removes incomplete and restricted messages, and keeps late values from winning their keys once they have no epoch.
   func refine(_ selected: LogEntries, of run: SavedRun, scope: CutScope) throws -> LogEntries {
-    let entries: LogEntries = run.hasLate ? try superseded?.filter(selected) ?? selected : selected
+    let entries: LogEntries = completeAndAllowed(selected, of: run, scope: scope)
+    switch lateTreatment {
+    case .moved?: return late?.reorder(entries) ?? entries
+    case .omitted? where run.hasLate: return try superseded?.filter(entries) ?? entries
+    default: return entries
+    }
+  }
+
+  private func completeAndAllowed(_ entries: LogEntries, of run: SavedRun, scope: CutScope) -> LogEntries {
     guard run.hasChunks && !chunks.isEmpty || run.hasReplicateTo && restrictedEntries > 0 else { return entries }
     return LogEntries(
       entries.lazy.filter { entry in

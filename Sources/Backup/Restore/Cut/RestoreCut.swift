@@ -9,7 +9,7 @@ struct RestoreCut: Sendable {
     case commits
     /// Finds incomplete, restricted and late messages.
     case inspection
-    /// Finds the messages that supersede the late ones.
+    /// Finds the messages that supersede the late ones, and collects the late ones.
     case rivals
     /// The cut is decided.
     case copy
@@ -21,12 +21,13 @@ struct RestoreCut: Sendable {
   private(set) var logs: [SavedTopicID: LogCut]
   private(set) var transactions: TransactionCut
   private let reachMs: Int128
+  private var lateRoom: Int
   private var scope: CutScope { survey.scope }
 
   init(_ survey: SeriesSurvey) { self.init(survey, reachMs: Int128(survey.scope.reachMs)) }
 
   private init(_ survey: SeriesSurvey, reachMs: Int128) {
-    (self.survey, self.reachMs) = (survey, reachMs)
+    (self.survey, self.reachMs, lateRoom) = (survey, reachMs, survey.scope.lateBytes)
     transactions = TransactionCut(
       local: survey.scope.source, horizonMs: Int64(clamping: Int128(survey.scope.atMs) + reachMs))
     logs = survey.logs.mapValues { LogCut($0, sinceMs: survey.scope.sinceMs) }
@@ -71,7 +72,7 @@ struct RestoreCut: Sendable {
       logs[run.topic]?.inspect(selected, of: run, scope: scope)
     case .rivals:
       let selected: LogEntries = select(entries, of: run)
-      logs[run.topic]?.addRivals(selected)
+      logs[run.topic]?.addRivals(selected, of: run, scope: scope, room: &lateRoom)
     case .copy: break
     }
   }
@@ -86,6 +87,7 @@ struct RestoreCut: Sendable {
       let existing: [TopicName: SavedTopicID] = survey.existingLogs(extended: transactions.extended)
       logs = logs.filter { existing[$0.key.name] == $0.key }
     }
+    if pass == .rivals { for id in Array(logs.keys) { logs[id]?.endRivals() } }
     pass = Pass.allCases.drop { $0 != pass }.dropFirst().first ?? .copy
   }
 
