@@ -19,6 +19,8 @@ public struct PolicySyncState: Codable, Hashable, Sendable {
   /// The last change of each key. A key that was removed keeps its stamp, so that an older value cannot return.
   @Defaulted package var stamps: NameMap<PolicyStamp> = [:]
   @Defaulted package var overrides: NameMap<Override> = [:]
+  /// When a grant lost an action, by key and action. Only times after the key's stamp are kept, and none is sent.
+  package var removedActions: NameMap<[String: Int64]>?
 
   package init() {}
 }

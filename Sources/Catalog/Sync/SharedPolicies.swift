@@ -123,7 +123,7 @@ extension TopicPolicies: SharedPolicies {
   }
 }
 
-private enum SharedJSON {
+enum SharedJSON {
   static func text(_ value: some Encodable) -> String? {
     // A value that is stored has been encoded before.
     (try? PolicyJSON.encode(value)).map { String(decoding: $0, as: UTF8.self) }

@@ -5,6 +5,9 @@ import Inputs
 ///
 /// A value without I/O. Merging is commutative and idempotent, so regions converge however their entries are delayed,
 /// repeated or passed on (ARCHITECTURE.md, R13).
+///
+/// A change that only takes actions from a grant is stamped just after the grant, so that it loses to a revocation. If it
+/// loses to an older value that has those actions, the region removes them from that value, as a new change.
 package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   /// What a merge did.
   package struct Outcome: Sendable {
@@ -51,7 +54,7 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
     let differing = (before.keys + after.keys).filter { before[$0].map(Name.init) != after[$0].map(Name.init) }
     for key in Set((differing + [edit.key?.description].compactMap { $0 }).map(Name.init))
     where state.overrides[key.text] == nil && sharedKey(key.text) != nil {
-      stamp(key.text, nowMs: nowMs)
+      stamp(key.text, from: before[key.text], to: after[key.text], nowMs: nowMs)
     }
   }
 
@@ -70,7 +73,7 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
     where present[name].map(Name.init) != values[name].map(Name.init) {
       guard let key = sharedKey(name) else { continue }
       try setShared(key, to: values[name])
-      stamp(name, nowMs: nowMs)
+      stamp(name, from: present[name], to: values[name], nowMs: nowMs)
     }
     try policies.check(insteadOf: before)
   }
@@ -85,17 +88,17 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
       guard let new = latest[name], let key = sharedKey(name), entry(name, values).map(new.supersedes) ?? true else {
         continue
       }
-      news.append((key, new))
+      news.append((key, withoutRemovedActions(new)))
     }
     var outcome = Outcome(skipped: latest.keys.filter { sharedKey($0) == nil }.sorted())
     // Checking a large record for each entry is slow, so that is done only to find the invalid ones.
-    if (try? apply(news)) != nil {
+    if (try? apply(news, over: values)) != nil {
       outcome.applied = news.map(\.entry)
       return outcome
     }
     for one in news {
       do {
-        try apply([one])
+        try apply([one], over: values)
         outcome.applied.append(one.entry)
       } catch {
         outcome.rejected.append((one.entry.key, error.reason))
@@ -141,8 +144,48 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   }
 
   /// A change is later than the one that it replaces, whatever the clock says.
-  private mutating func stamp(_ name: String, nowMs: Int64) {
-    state.stamps[name] = PolicyStamp(timeMs: max(nowMs, (state.stamps[name]?.timeMs ?? 0) + 1), region: cluster)
+  private mutating func stamp(_ name: String, from old: String?, to new: String?, nowMs: Int64) {
+    let nextMs: Int64 = (state.stamps[name]?.timeMs ?? 0) + 1
+    let removed: Set<String>? = Self.narrowing(name, from: old, to: new)
+    state.stamps[name] = PolicyStamp(timeMs: removed == nil ? max(nowMs, nextMs) : nextMs, region: cluster)
+    noteRemoval(of: removed ?? [], from: name, atMs: max(nowMs, nextMs + 1))
+  }
+
+  /// Nil unless it is the value of a grant on a namespace or a topic.
+  private static func actions(_ name: String, _ json: String?) -> Set<String>? {
+    guard let json, PolicySyncKey(name)?.isGrant == true else { return nil }
+    return (try? PolicyJSON.decode([String].self, from: Array(json.utf8), what: name)).map { Set($0) }
+  }
+
+  /// The actions that a grant loses; nil if it gains any, or keeps none.
+  private static func narrowing(_ name: String, from old: String?, to new: String?) -> Set<String>? {
+    guard let had = actions(name, old), let has = actions(name, new), !has.isEmpty, has.isSubset(of: had) else {
+      return nil
+    }
+    return had.subtracting(has)
+  }
+
+  /// Also forgets the removals that the key's stamp has passed.
+  private mutating func noteRemoval(of actions: Set<String>, from name: String, atMs: Int64) {
+    var all: NameMap<[String: Int64]> = state.removedActions ?? [:]
+    var times: [String: Int64] = all[name] ?? [:]
+    for action in actions { times[action] = max(times[action] ?? 0, atMs) }
+    let stampMs: Int64 = state.stamps[name]?.timeMs ?? 0
+    times = times.filter { $0.value > stampMs }
+    all[name] = times.isEmpty ? nil : times
+    state.removedActions = all.isEmpty ? nil : all
+  }
+
+  /// The entry, or a change of this region that follows it and lacks the actions that were removed after it.
+  private func withoutRemovedActions(_ entry: PolicyEntry) -> PolicyEntry {
+    guard let times = state.removedActions?[entry.key], let actions = Self.actions(entry.key, entry.value) else {
+      return entry
+    }
+    let kept: [String] = actions.filter { (times[$0] ?? Int64.min) <= entry.stamp.timeMs }.sorted()
+    guard kept.count < actions.count else { return entry }
+    return PolicyEntry(
+      key: entry.key, value: kept.isEmpty ? nil : SharedJSON.text(kept),
+      stamp: PolicyStamp(timeMs: entry.stamp.timeMs + 1, region: cluster))
   }
 
   private mutating func setShared(_ key: PolicySyncKey, to json: String?) throws(PolicyError) {
@@ -155,7 +198,9 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   }
 
   /// Applies all of them or none.
-  private mutating func apply(_ news: [(key: PolicySyncKey, entry: PolicyEntry)]) throws(PolicyError) {
+  private mutating func apply(_ news: [(key: PolicySyncKey, entry: PolicyEntry)], over values: NameMap<String>)
+    throws(PolicyError)
+  {
     var next = self
     for (key, entry) in news {
       guard (0...PolicySyncClock.latestMs * 2).contains(entry.stamp.timeMs),
@@ -163,6 +208,9 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
       else { throw PolicyError(.badRequest, "Policy sync entry \(entry.key.shown) has an invalid timestamp") }
       try next.setShared(key, to: entry.value)
       next.state.stamps[entry.key] = entry.stamp
+      // Two regions that narrow the same grant use the same time, and neither entry may undo the other here.
+      let removed: Set<String>? = Self.narrowing(entry.key, from: values[entry.key], to: entry.value)
+      next.noteRemoval(of: removed ?? [], from: entry.key, atMs: entry.stamp.timeMs + 1)
     }
     try next.policies.check(insteadOf: policies)
     self = next

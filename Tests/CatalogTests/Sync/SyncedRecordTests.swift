@@ -75,6 +75,39 @@ struct SyncedRecordTests {
     for replica in [us, eu, ap] { #expect(replica.grants == ["billing": ["produce"]]) }
   }
 
+  @Test("Narrowing a grant restores no action that another region has revoked", arguments: [false, true], 0..<3)
+  func narrowing(onTopic: Bool, variant: Int) throws {
+    let key: PolicySyncKey = onTopic ? .topicGrant(topic: "persistent://a/b/t", role: "shop") : .grant(role: "shop")
+    func set(_ json: String?, in replica: inout Replica, at ms: Int64) throws {
+      var policies = replica.record.policies
+      try policies.setShared(key, to: json, in: replica.name)
+      replica.record.change(to: policies, nowMs: ms)
+    }
+    var (us, eu, ap) = (Replica("us"), Replica("eu"), Replica("ap"))
+    try set(#"["consume","produce"]"#, in: &us, at: 100)
+    eu.hear(us)
+    ap.hear(us)
+    // us revokes the grant, narrows it, or widens it.
+    let changes: [String?] = [nil, #"["produce"]"#, #"["consume","functions","produce"]"#]
+    let expected: String? = variant == 2 ? #"["consume","functions"]"# : nil
+    try set(changes[variant], in: &us, at: 200)
+    try set(#"["consume"]"#, in: &eu, at: 300)
+    us.hear(eu)
+    #expect(us.record.sharedValues[key.description] == changes[variant])
+    ap.hear(eu)
+    ap.hear(us)
+    if variant < 2 { #expect(ap.record.sharedValues[key.description] == nil) }
+    eu.hear(us)
+    us.hear(eu)
+    ap.hear(us)
+    for replica in [us, eu, ap] {
+      #expect(replica.record.sharedValues[key.description] == expected && replica.record.entries == us.record.entries)
+    }
+    try set(#"["consume","produce"]"#, in: &us, at: 401)
+    eu.hear(us)
+    #expect(eu.record.sharedValues[key.description] == #"["consume","produce"]"#)
+  }
+
   @Test("A revocation wins over a grant that has not arrived yet")
   func earlyRevocation() {
     var (us, eu) = (Replica("us"), Replica("eu"))
@@ -182,12 +215,15 @@ struct SyncedRecordTests {
       let time = Int64(random.below(20))
       switch random.below(4) {
       case 0: replicas[index].change(at: time) { $0.properties[name] = value == 0 ? nil : "\(value)" }
-      case 1: replicas[index].change(at: time) { $0.edit { $0.namespaceAuth[name] = value == 0 ? nil : ["produce"] } }
+      case 1:
+        let grants: [[String]?] = [nil, ["produce"], ["consume"], ["consume", "produce"]]
+        replicas[index].change(at: time) { $0.edit { $0.namespaceAuth[name] = grants[value] } }
       case 2: replicas[index].change(at: time) { $0.messageTTLInSeconds = value == 0 ? nil : value }
       default: replicas[index].hear(other)
       }
     }
-    for (to, from) in [(1, 0), (2, 1), (0, 2), (1, 0)] {
+    // Removing an action from an arriving grant is a change, which needs another round.
+    for (to, from) in Array(repeating: [(1, 0), (2, 1), (0, 2)], count: 6).joined() {
       let other = replicas[from]
       replicas[to].hear(other)
     }
