@@ -78,7 +78,8 @@ extension CertsCommand {
 
   struct Revoke: ParsableCommand {
     static let configuration = CommandConfiguration.verb(
-      "revoke", "Add a certificate to the CRL (ca.crl), which servers read from tlsCrlFilePath.",
+      "revoke",
+      "Add a certificate, and those that it has replaced, to the CRL (ca.crl). Append that file to each server's CRL file.",
       example: "certs revoke certs/shop@us.crt")
 
     @Argument(
@@ -86,7 +87,16 @@ extension CertsCommand {
     var file: PathArgument
     @OptionGroup var place: Place
 
-    func run() throws { print(try place.authority.revoke(file.path)) }
+    func run() throws {
+      let (list, predecessors, failures) = try place.authority.revoke(file.path)
+      print(list)
+      for serial in predecessors { Output.note("Also revoked the earlier certificate \(serial).\n") }
+      if predecessors.isEmpty, failures.isEmpty {
+        Output.note("No earlier valid certificate is recorded. If one is still deployed, revoke its file too.\n")
+      }
+      Output.note("Append \(list) to every other CRL file; overwriting one can undo another CA's revocations.\n")
+      guard failures.isEmpty else { throw CommandFailure(lines: failures) }
+    }
   }
 
   struct Inspect: ParsableCommand {

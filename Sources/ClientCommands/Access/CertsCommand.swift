@@ -115,6 +115,8 @@ struct CertsCommand: AsyncParsableCommand {
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         try mesh.publish(to: directory)
       }
+      let history = CertificateHistory(of: "\(directory)/\(name).crt")
+      let replaced: LibraryCertificate? = history.current
       if ifDue {
         if let old = try? LibraryCertificate.chain(in: "\(directory)/\(name).crt"), try mesh.isRevoked(old) {
           throw CommandFailure(
@@ -125,7 +127,9 @@ struct CertsCommand: AsyncParsableCommand {
           name: name, directory: directory, commonName: name, dnsNames: dns, ipAddresses: ip, days: days,
           replacesOthers: output != nil || mesh.hasIssued("\(directory)/\(name).crt"))
         guard isNew else { return }
+        try history.keep(replaced)
       } else {
+        try history.keep(replaced)
         try authority.issueFiles(
           name: name, directory: directory, commonName: name, dnsNames: dns, ipAddresses: ip, days: days)
       }

@@ -56,10 +56,15 @@ package struct MeshAuthority {
     return try CertificateAuthority(directory: folder(issuer))
   }
 
-  /// Copies what everybody may have: the root's certificate and the list.
+  /// Copies what everybody may have: the root's certificate and the list. Revocations that are only in `output` stay.
   package func publish(to output: String) throws {
     for name in ["/ca.crt", "/ca.crl"] where try PrivateFile.exists(directory + name) {
-      let text = try PrivateFile.read(directory + name)
+      var text = try PrivateFile.read(directory + name)
+      if name == "/ca.crl" {
+        let all: Revocations = try revocations()
+        if let present = try? Revocations(file: output + name) { all.keep(from: present) }
+        text = try all.pems().joined()
+      }
       if (try? PrivateFile.read(output + name)) != text { try PrivateFile.write(text, to: output + name, mode: 0o644) }
     }
   }
@@ -88,20 +93,36 @@ package struct MeshAuthority {
     guard isForced || !old.holds(forHours: old.days * 12) else { return false }
     let new = try issuer(of: name).issue(
       commonName: name, dnsNames: subject.dnsNames, ipAddresses: subject.ipAddresses, days: max(1, old.days))
+    try CertificateHistory(of: file).keep(old)
     try PrivateFile.write(new.privateKeyPEM, to: String(keyFile), mode: 0o600)
     try PrivateFile.write(new.certificatePEM, to: file, mode: 0o644)
     return true
   }
 
-  /// Revokes the first certificate in a file, and so all that it has issued. Returns the file of the list.
-  package func revoke(_ file: String) throws -> String {
+  /// Revokes the first certificate in a file, and so all that it has issued, and the certificates that it has replaced.
+  /// - Returns: the file of the list, the serial numbers of those predecessors, and why others could not be revoked.
+  package func revoke(_ file: String) throws -> (list: String, predecessors: [String], failures: [String]) {
     let certificate = try LibraryCertificate.chain(in: file)[0]
     guard !certificate.isIssued(by: certificate) else {
       throw TLSError.configuration(
         "\(file) is a root CA, which cannot be revoked; to replace it, see docs/guides/certificates.md#rotate-a-ca.")
     }
     try locked { try list(certificate, by: CertificateAuthority(directory: signer(of: certificate, in: file))) }
-    return revocationsFile
+    // The file may be a copy of the one in this directory.
+    let files: [String] = [file, "\(directory)/\(certificate.subject.commonName ?? "").crt"]
+    var seen: Set<String> = []
+    var (revoked, failures): ([String], [String]) = ([], [])
+    for old in try files.flatMap({ try CertificateHistory(of: $0).predecessors(of: certificate) }) {
+      guard seen.insert(old.fingerprint).inserted, try !isRevoked([old]) else { continue }
+      let serial: String = try old.serialNumber()
+      do {
+        try locked { try list(old, by: CertificateAuthority(directory: signer(of: old, in: "it"))) }
+        revoked.append(serial)
+      } catch {
+        failures.append("failed to revoke the earlier certificate \(serial) of \(old.issuer): \(error)")
+      }
+    }
+    return (revocationsFile, revoked, failures)
   }
 
   package func isRevoked(_ chain: [LibraryCertificate]) throws -> Bool {
@@ -123,13 +144,17 @@ package struct MeshAuthority {
   }
 
   private func revocations() throws -> Revocations {
-    try PrivateFile.exists(revocationsFile) ? Revocations(file: revocationsFile) : Revocations()
+    for file in [revocationsFile, Revocations.copy(of: revocationsFile)] where try PrivateFile.exists(file) {
+      return try Revocations(file: file)
+    }
+    return Revocations()
   }
 
   private func list(_ certificate: LibraryCertificate?, by authority: CertificateAuthority) throws {
     let revocations = try revocations()
     try revocations.add(certificate, by: authority)
     try revocations.write(to: revocationsFile)
+    if certificate != nil { try revocations.write(to: Revocations.copy(of: revocationsFile)) }
   }
 
   /// Of two that write the list at once, one would undo the other.

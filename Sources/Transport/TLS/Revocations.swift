@@ -8,7 +8,15 @@ final class Revocations {
 
   init() {}
 
-  init(file: String) throws(TLSError) { _ = try LibraryPEM.read(file, "CRL file", .crl, read) }
+  /// Includes what the file has lost since `meridian certs revoke` wrote it.
+  init(file: String) throws(TLSError) {
+    _ = try LibraryPEM.read(file, "CRL file", .crl, read)
+    guard try PrivateFile.exists(Self.copy(of: file)) else { return }
+    keep(from: try Revocations(file: Self.copy(of: file)))
+  }
+
+  /// A CA directory's second copy, which survives when another directory's file is copied over the first.
+  static func copy(of file: String) -> String { file + ".kept" }
 
   init(pems: [String]) throws(TLSError) {
     for pem in pems {
@@ -33,6 +41,29 @@ final class Revocations {
     lists.contains { X509_CRL_get0_by_cert($0, nil, certificate) == 1 }
   }
 
+  /// Adds the lists of `other` that revoke a certificate that these do not. Returns whether there were any.
+  /// - Parameter unlessReplaced: skips a list if its issuer has a later one here, which may omit expired certificates.
+  @discardableResult
+  func keep(from other: Revocations, unlessReplaced: Bool = false) -> Bool {
+    defer { withExtendedLifetime(other) {} }
+    let count: Int = lists.count
+    for old in other.lists {
+      let own: [OpaquePointer] = lists.filter { X509_NAME_cmp(X509_CRL_get_issuer($0), X509_CRL_get_issuer(old)) == 0 }
+      let isReplaced: Bool = own.contains {
+        ASN1_TIME_compare(X509_CRL_get0_lastUpdate($0), X509_CRL_get0_lastUpdate(old)) > 0
+      }
+      if unlessReplaced && isReplaced { continue }
+      let isCovered: Bool = (0..<Self.count(of: old)).allSatisfy { (index: Int32) -> Bool in
+        let entry: OpaquePointer? = OpaquePointer(OPENSSL_sk_value(X509_CRL_get_REVOKED(old), index))
+        return own.contains { X509_CRL_get0_by_serial($0, nil, X509_REVOKED_get0_serialNumber(entry)) != 0 }
+      }
+      if !isCovered, X509_CRL_up_ref(old) == 1 { lists.append(old) }
+    }
+    return lists.count > count
+  }
+
+  private static func count(of list: OpaquePointer) -> Int32 { max(0, OPENSSL_sk_num(X509_CRL_get_REVOKED(list))) }
+
   func first(ofChain chain: OpaquePointer?) -> OpaquePointer? {
     var index: Int32 = 0
     while let certificate = meridian_chain_at(chain, index) {
@@ -49,7 +80,9 @@ final class Revocations {
     )
     let (name, now) = (X509_get_subject_name(issuer.handle), X509_gmtime_adj(nil, 0))
     defer { withExtendedLifetime((issuer, key)) { ASN1_TIME_free(now) } }
-    guard let list = lists.first(where: { X509_NAME_cmp(X509_CRL_get_issuer($0), name) == 0 }) ?? X509_CRL_new() else {
+    // A file that was appended to has several lists of one issuer, and the longest is the latest.
+    let own: [OpaquePointer] = lists.filter { X509_NAME_cmp(X509_CRL_get_issuer($0), name) == 0 }
+    guard let list = own.max(by: { Self.count(of: $0) < Self.count(of: $1) }) ?? X509_CRL_new() else {
       throw TLSError.configuration("OpenSSL is out of memory.")
     }
     if !lists.contains(list) { lists.append(list) }

@@ -1,5 +1,6 @@
 import COpenSSL
 import EventLoops
+import Telemetry
 
 #if canImport(Glibc)
   import Glibc
@@ -45,6 +46,12 @@ public final class TLSContext: Sendable {
   public func reload() throws {
     let files = Self.stamps(configuration)
     let fresh = try LibraryContext(configuration, role: role)
+    if let old = current.revocations, fresh.revocations?.keep(from: old, unlessReplaced: true) == true {
+      let file: String = configuration.rules.revocationsFile ?? ""
+      Logger(label: "connections").warning(
+        "CRL file has lost revocations; they are enforced only until a restart, so append the missing CRLs",
+        metadata: ["file": file])
+    }
     state.withLockedValue { $0 = State(current: fresh, files: files) }
   }
 
