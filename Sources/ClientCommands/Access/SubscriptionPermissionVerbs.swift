@@ -1,4 +1,5 @@
 import Commands
+import JSONCoding
 
 /// Which of the roles that may consume from a namespace may use which subscription.
 enum SubscriptionPermissionVerbs {
@@ -38,6 +39,16 @@ enum SubscriptionPermissionVerbs {
     @Option(name: .shortAndLong, help: "Role name.") var role: String
     func call() -> AdminCall {
       .delete("\(target.path)/permissions/\(AdminSession.escape(subscription))/\(AdminSession.escape(role))")
+    }
+
+    func run() async throws { try await target.options.withSession { try await run($0) } }
+
+    func run(_ session: AdminSession) async throws {
+      try await session.send(call())
+      guard let roles = try? await session.send(.get("\(target.path)/permissions/subscription")),
+        roles[subscription] == .null
+      else { return }
+      Output.note("Subscription \(subscription) has no roles left, so every role that may consume can use it.\n")
     }
   }
 

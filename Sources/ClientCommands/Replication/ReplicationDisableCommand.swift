@@ -107,6 +107,12 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
         "Subscriptions of \(namespace) are now replicated only on request. Existing copies were not deleted.")
     }
     let what = syncOnly ? "Policy sync" : credentialsOnly ? "Credential sharing" : "Replication"
-    print("\(what) of \(namespace) has stopped in \(leaving.joined(separator: ", ")). No data was deleted.")
+    let skipped: [String] = unavailable.map(\.name)
+    let reached: [String] = leaving.filter { !skipped.contains($0) }
+    let stopped: [String] = reached.isEmpty ? admins.map(\.name) : reached
+    let rest: String = skipped.isEmpty ? "" : ", but nothing was changed in \(skipped.joined(separator: ", "))"
+    let peers: String = reached.isEmpty ? " with \(leaving.joined(separator: ", "))" : ""
+    print(
+      "\(what) of \(namespace)\(peers) has stopped in \(stopped.joined(separator: ", "))\(rest). No data was deleted.")
   }
 }
