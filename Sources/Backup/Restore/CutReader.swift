@@ -94,7 +94,7 @@ struct CutReader: Sendable {
           guard batch.count >= Self.requestsAhead || bytes >= Self.indexBytesAhead else { continue }
           try await readIndexes(exchange(&batch, with: []), visit)
         }
-        return manifest.number < base.lastManifest || manifest.coverage.restorableThroughMs ?? .min < scope.atMs
+        return manifest.number < base.lastManifest || manifest.coverage.restorableThroughMs ?? .min < scope.logsAtMs
       }
     }
     try await readIndexes(batch, visit)

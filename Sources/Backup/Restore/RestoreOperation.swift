@@ -52,8 +52,9 @@ package struct RestoreOperation: MeshOperation {
     guard !request.withGrants || region.existing == nil else {
       throw BackupError(.invalid, "--with-grants needs a new namespace, but \(region.namespace) already exists")
     }
-    var plan: RestorePlan = try await planBeforeDeletion(
-      series, at: request.atMs ?? region.unfinished?.atMs, in: region)
+    let timeMs: Int64? = request.atMs ?? region.unfinished?.atMs
+    let endMs: Int64? = timeMs == region.unfinished?.atMs ? region.unfinished?.deletionEndMs : nil
+    var plan: RestorePlan = try await planBeforeDeletion(series, at: timeMs, through: endMs, in: region)
     if request.atMs == nil, request.series == nil, region.unfinished == nil,
       plan.atMs < series.coverage.windows.last?.throughMs ?? .min
     {
@@ -63,7 +64,7 @@ package struct RestoreOperation: MeshOperation {
       if let active = try? await earlier.chooseSeries(in: bucket).series, active.store.id != series.store.id {
         try region.residency(of: active.head).requireAllowed(
           in: region.namespace, ignoresAllowedClusters: request.ignoresAllowedClusters)
-        plan = try await planBeforeDeletion(active, at: nil, in: region)
+        plan = try await planBeforeDeletion(active, at: nil, through: nil, in: region)
         (series, choiceWarning) = (active, nil)
       }
     }
@@ -92,20 +93,28 @@ package struct RestoreOperation: MeshOperation {
     }
   }
 
-  /// Without a requested time, it goes back to when the topic or namespace last existed.
-  private func planBeforeDeletion(_ series: SeriesReader, at timeMs: Int64?, in region: RestoreRegion) async throws
+  /// Without a requested time, it goes back to when the topic or namespace last existed, and restores its logs to their ends.
+  private func planBeforeDeletion(
+    _ series: SeriesReader, at timeMs: Int64?, through endMs: Int64?, in region: RestoreRegion
+  ) async throws
     -> RestorePlan
   {
-    do { return try await plan(series, at: timeMs, in: region) } catch {
+    do { return try await plan(series, at: timeMs, through: endMs, in: region) } catch {
       guard request.atMs == nil, let deleted = error as? DeletedSubject, deleted.isEverything,
         let earlierMs = deleted.restoreAtMs, earlierMs < timeMs ?? .max
       else { throw error }
-      return try await planBeforeDeletion(series, at: earlierMs, in: region)
+      return try await planBeforeDeletion(series, at: earlierMs, through: deleted.endMs, in: region)
     }
   }
 
-  private func plan(_ series: SeriesReader, at timeMs: Int64?, in region: RestoreRegion) async throws -> RestorePlan {
-    var reader = CutReader(series: series, scope: try scope(of: series, at: timeMs, in: region), loop: loop)
+  private func plan(_ series: SeriesReader, at timeMs: Int64?, through endMs: Int64?, in region: RestoreRegion)
+    async throws -> RestorePlan
+  {
+    var wanted: CutScope = try scope(of: series, at: timeMs, in: region)
+    if let endMs, let window: BackupWindow = series.coverage.window(of: wanted.base) {
+      wanted.deletionEndMs = max(wanted.atMs, min(endMs, window.throughMs))
+    }
+    var reader = CutReader(series: series, scope: wanted, loop: loop)
     if request.skipsDamaged { reader.damage = SkippedDamage(in: series, scope: reader.scope) }
     let cut: RestoreCut = try await reader.decide()
     return try RestorePlan(request, of: cut, from: reader, to: region)

@@ -44,7 +44,8 @@ package struct RestorePlan: OperationPlan {
     }
     let denied: [String] = target.residency(of: reader.series.head).denied
     namespacePolicies = isNew ? try policies.forNamespace(target.namespace, denied: denied) : nil
-    let options: [String] = [series.id, "\(scope.sinceMs ?? -1)", "\(request.withGrants)"]
+    var options: [String] = [series.id, "\(scope.sinceMs ?? -1)", "\(request.withGrants)"]
+    if let endMs: Int64 = scope.deletionEndMs { options[1] += "..\(endMs)" }
     order = RestoreOrder(
       id: (options + scope.topics.sorted().map(\.encodedLocalName)).joined(separator: " "),
       source: reader.series.store.bucket.name, atMs: scope.atMs, topics: isNew ? nil : topics.map(\.name))
@@ -136,7 +137,7 @@ package struct RestorePlan: OperationPlan {
   private func deletion(of subject: String, atMs: Int64, isEverything: Bool = false) -> DeletedSubject {
     DeletedSubject(
       subject: subject, atMs: atMs, restoreAtMs: reader.series.coverage.lastTime(before: atMs),
-      isEverything: isEverything)
+      endMs: cut.survey.deletions.endMs, isEverything: isEverything)
   }
 
   /// The window's end is the default time, but need not be the last one that the backup knows of.
@@ -243,11 +244,21 @@ package struct RestorePlan: OperationPlan {
   }
 }
 
+extension RestoreOrder {
+  /// The ``CutScope/deletionEndMs`` in the ID, so that a repeated command restores the same entries.
+  var deletionEndMs: Int64? {
+    let times: Substring = id.split(separator: " ").dropFirst().first ?? ""
+    return times.split(separator: ".").dropFirst().first.flatMap { Int64($0) }
+  }
+}
+
 /// What was asked for had been deleted at the time of the restore.
 struct DeletedSubject: Error, CustomStringConvertible {
   let subject: String
   let atMs: Int64
   let restoreAtMs: Int64?
+  /// When the last of the requested logs was deleted.
+  let endMs: Int64?
   /// Whether nothing else was asked for.
   let isEverything: Bool
 

@@ -96,10 +96,12 @@ struct ScriptedSeries {
         packs: [written], deletions: exchange(&deletions, with: [])))
   }
 
-  func restore(at timeMs: Int64, since: Int64? = nil, in region: String = "us") async throws -> Restored {
+  func restore(at timeMs: Int64, since: Int64? = nil, through: Int64? = nil, in region: String = "us") async throws
+    -> Restored
+  {
     let scope = CutScope(
       source: OriginKey(region: "us", incarnation: 1), base: coverage.bases[0], atMs: timeMs, targetRegion: region,
-      sinceMs: since, reachMs: 500)
+      sinceMs: since, reachMs: 500, deletionEndMs: through)
     let series = try await SeriesReader(store)
     let reader = CutReader(series: series, scope: scope, loop: MultiThreadedEventLoopGroup.singleton.next())
     let cut = try await reader.decide()

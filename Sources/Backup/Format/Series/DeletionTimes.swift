@@ -5,7 +5,8 @@ struct DeletionTimes: Sendable {
   private struct Group {
     var firstMs: Int64
     var lastMs: Int64
-    var partitions: Set<Int?> = []
+    /// When each partition was deleted. Empty for a topic without partitions.
+    var partitions: [Int: Int64] = [:]
   }
 
   /// After a longer pause, a partition belongs to another deletion.
@@ -16,19 +17,27 @@ struct DeletionTimes: Sendable {
   /// When the last deletion of each topic or partitioned topic began.
   var latest: [TopicName: Int64] { groups.mapValues(\.firstMs) }
 
+  /// When the last deletion ended.
+  var endMs: Int64? { groups.values.map(\.lastMs).max() }
+
   func latest(of topic: TopicName) -> Int64? { groups[topic]?.firstMs }
 
   /// Takes each deletion once, oldest first. Returns when that of the whole topic began.
   @discardableResult
   mutating func add(_ log: TopicName, atMs: Int64) -> Int64 {
     var group = Group(firstMs: atMs, lastMs: atMs)
-    if let known = groups.removeValue(forKey: log.partitionedTopic), log.partition != nil,
-      known.partitions.isDisjoint(with: [nil, log.partition]), atMs &- known.lastMs <= Self.pauseMs
+    if let known = groups.removeValue(forKey: log.partitionedTopic), let partition: Int = log.partition,
+      !known.partitions.isEmpty, atMs &- known.lastMs <= Self.pauseMs
     {
       group = known
+      if let earlierMs: Int64 = known.partitions[partition] {
+        // These are two deletions, and each other partition belongs to the nearer one.
+        group.partitions = known.partitions.filter { $0.value &- earlierMs > atMs &- $0.value }
+        group.firstMs = group.partitions.values.min() ?? atMs
+      }
     }
     (group.firstMs, group.lastMs) = (min(group.firstMs, atMs), atMs)
-    group.partitions.insert(log.partition)
+    if let partition: Int = log.partition { group.partitions[partition] = atMs }
     groups[log.partitionedTopic] = group
     return group.firstMs
   }

@@ -1,3 +1,5 @@
+import Catalog
+
 /// What `backup list` shows of a series.
 package struct SeriesSummary: Encodable, Sendable {
   package struct Deletion: Encodable, Hashable, Sendable {
@@ -5,7 +7,7 @@ package struct SeriesSummary: Encodable, Sendable {
     package let name: String
     package let atMs: Int64
     /// The last time that restores all of it; nil if no window has one.
-    package let restoreAtMs: Int64?
+    package fileprivate(set) var restoreAtMs: Int64?
   }
 
   package private(set) var series: String
@@ -26,6 +28,7 @@ package struct SeriesSummary: Encodable, Sendable {
     (windows, holes, bases) = (reader.coverage.windows, reader.coverage.holes, reader.coverage.bases.count)
     var seen: Set<SavedTopicID?> = []
     var times = DeletionTimes()
+    var lines: [TopicName: [Int]] = [:]
     var history = InboundHistory(of: reader)
     var failure: BackupError?
     do {
@@ -36,10 +39,19 @@ package struct SeriesSummary: Encodable, Sendable {
         for deletion in manifest.deletions.sorted(by: { $0.atMs < $1.atMs }) where seen.insert(deletion.topic).inserted
         {
           let startMs: Int64 = deletion.topic.map { times.add($0.name, atMs: deletion.atMs) } ?? deletion.atMs
+          let restoreAtMs: Int64? = reader.coverage.lastTime(before: startMs)
+          if let topic: TopicName = deletion.topic?.name.partitionedTopic {
+            // A partition can turn out to belong to this deletion, and not to the previous one.
+            for line in (lines[topic] ?? []).reversed() {
+              guard deletions[line].atMs >= startMs, deletions[line].restoreAtMs != restoreAtMs else { break }
+              deletions[line].restoreAtMs = restoreAtMs
+            }
+            lines[topic, default: []].append(deletions.count)
+          }
           deletions.append(
             Deletion(
               name: deletion.topic?.name.description ?? namespace, atMs: deletion.atMs,
-              restoreAtMs: reader.coverage.lastTime(before: startMs)))
+              restoreAtMs: restoreAtMs))
         }
         progress(Int(manifest.number - reader.firstNumber + 1), Int(reader.head.number - reader.firstNumber + 1))
         return true

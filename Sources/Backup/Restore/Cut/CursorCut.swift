@@ -7,7 +7,7 @@ struct CursorCut: Sendable {
   /// False for a later subscription, unless a restored transaction has used it.
   private(set) var exists: Bool = true
   private(set) var acknowledged: AcknowledgedMessages = .init()
-  private let through: Position
+  let through: Position
   private let takenAtMs: Int64
 
   init(_ saved: SavedSubscription, atMs: Int64) {

@@ -15,6 +15,11 @@ struct CutScope: Sendable {
   var order: CompactionOrder = .log
   /// How far beyond the time transactions are first followed. It affects only memory and speed.
   var reachMs: Int64 = 60_000
+  /// When the deletion ended that began just after the time. Its logs confirm messages until then.
+  var deletionEndMs: Int64?
+
+  /// The time of the entries and cursors. Deletions, policies and partition counts are always those of ``atMs``.
+  var logsAtMs: Int64 { deletionEndMs ?? atMs }
 
   func includes(_ topic: TopicName) -> Bool {
     !topic.isSystemTopic && (topics.isEmpty || topics.contains(topic.partitionedTopic))

@@ -30,7 +30,9 @@ struct LogCut: Sendable {
 
   var hasLateValues: Bool { superseded != nil }
 
-  func isBeforeStart(_ run: SavedRun) -> Bool { run.through <= after || run.latestMs ?? .max < sinceMs ?? .min }
+  func isBeforeStart(_ run: SavedRun) -> Bool {
+    run.through <= after || !run.hasTransactions && run.latestMs ?? .max < sinceMs ?? .min
+  }
 
   mutating func findEnd(in entries: LogEntries, atMs: Int64) {
     guard end == .latest, let tail: Position = survey.tail?.after else { return }
@@ -46,7 +48,7 @@ struct LogCut: Sendable {
     guard !isInside || run.hasTransactions || withdrawn != nil else { return entries }
     return LogEntries(
       entries.lazy.filter { entry in
-        entry.position > after && sinceMs.map { Self.storedAtMs(entry) >= $0 } != false
+        entry.position > after && isSince(entry, transactions)
           && withdrawn?.contains(entry) != true
           && transactions.restores(entry, of: run.topic, isWithinCut: entry.position < end)
       })
@@ -78,6 +80,11 @@ struct LogCut: Sendable {
         guard let (header, metadata) = Self.parse(entry) else { return true }
         return !chunks.contains(metadata, at: entry.position) && !scope.excludesTarget(header, metadata)
       })
+  }
+
+  private func isSince(_ entry: LogEntry, _ transactions: TransactionCut) -> Bool {
+    guard let sinceMs else { return true }
+    return Self.storedAtMs(entry) >= sinceMs || transactions.reachesStart(entry)
   }
 
   static func storedAtMs(_ entry: LogEntry) -> Int64 {

@@ -127,6 +127,15 @@ struct LogSurvey: Sendable {
       let isRewound: Bool = saved.acknowledgedThrough < old.acknowledgedThrough
       cursors[name] = isRewound ? CursorCut(saved, atMs: current.atMs) : CursorCut(old, atMs: settled.state.atMs)
     }
+    // A reset that the next state shows may have preceded the time, unless a round in between has covered it.
+    guard let next, !next.place.isFuture else { return cursors }
+    for saved in next.state.subscriptions where saved.createdAtMs ?? .min <= atMs {
+      let name = Name(saved.name)
+      guard let cursor: CursorCut = cursors[name], saved.acknowledgedThrough < cursor.through else { continue }
+      var rewound: SavedSubscription = saved
+      (rewound.acknowledged, rewound.batches, rewound.attachment) = ([], [], cursor.saved.attachment)
+      cursors[name] = CursorCut(rewound, atMs: next.state.atMs)
+    }
     return cursors
   }
 }

@@ -28,7 +28,8 @@ struct RestoreCut: Sendable {
   private init(_ survey: SeriesSurvey, reachMs: Int128) {
     (self.survey, self.reachMs) = (survey, reachMs)
     transactions = TransactionCut(
-      local: survey.scope.source, horizonMs: Int64(clamping: Int128(survey.scope.atMs) + reachMs))
+      local: survey.scope.source, horizonMs: Int64(clamping: Int128(survey.scope.logsAtMs) + reachMs),
+      sinceMs: survey.scope.sinceMs)
     logs = survey.logs.mapValues { LogCut($0, sinceMs: survey.scope.sinceMs) }
   }
 
@@ -63,7 +64,7 @@ struct RestoreCut: Sendable {
     let scope: CutScope = scope
     switch pass {
     case .tail:
-      logs[run.topic]?.findEnd(in: entries, atMs: scope.atMs)
+      logs[run.topic]?.findEnd(in: entries, atMs: scope.logsAtMs)
       try addTransactions(entries, of: run, withinCut: false)
     case .commits: try addTransactions(entries, of: run, withinCut: true)
     case .inspection:

@@ -28,7 +28,7 @@ struct SeriesSurvey: Sendable {
   init(_ scope: CutScope) { self.scope = scope }
 
   mutating func add(_ manifest: Manifest) {
-    if manifest.coverage.coveredThroughMs ?? .min >= scope.atMs { covering = min(covering, manifest.number) }
+    if manifest.coverage.coveredThroughMs ?? .min >= scope.logsAtMs { covering = min(covering, manifest.number) }
     if isEarlier(manifest) { policies = manifest.policies ?? policies }
     requests += manifest.number <= scope.base.lastManifest ? 2 : 1
     let order: RestoreOrder? = manifest.policies?.restore
@@ -45,10 +45,11 @@ struct SeriesSurvey: Sendable {
 
   mutating func add(_ index: PackIndex, of manifest: Manifest) {
     let place = RoundPlace(
-      manifest: manifest.number, isDuringBase: manifest.number <= scope.base.lastManifest, isPast: isPast(manifest),
+      manifest: manifest.number, isDuringBase: manifest.number <= scope.base.lastManifest,
+      isPast: manifest.writtenAtMs <= scope.logsAtMs - LogSurvey.skewMs,
       isFuture: manifest.number > max(covering, scope.base.lastManifest))
     requests += index.runs.contains { $0.entries > 0 && scope.includes($0.topic.name) } ? 2 : 1
-    let empty = LogSurvey(atMs: scope.atMs)
+    let empty = LogSurvey(atMs: scope.logsAtMs)
     for state in index.states { logs[state.topic, default: empty].add(state, at: place) }
     for run in index.runs {
       logs[run.topic, default: empty].add(run, at: place)
@@ -57,7 +58,7 @@ struct SeriesSurvey: Sendable {
     }
     for metadata in index.metadata where scope.includes(metadata.topic) {
       let record = Record(metadata: metadata, manifest: manifest.number)
-      if metadata.atMs > scope.atMs, !place.isPast, !place.isDuringBase {
+      if metadata.atMs > scope.atMs, !isPast(manifest), !place.isDuringBase {
         later[metadata.topic] = later[metadata.topic] ?? record
       } else if earlier[metadata.topic]?.manifest ?? 0 <= manifest.number {
         earlier[metadata.topic] = record

@@ -65,11 +65,16 @@ struct TransactionCut: Sendable {
   private var unmarked: Set<Part> = []
   /// The transactions with a message or a local record after the cut.
   private var continuing: TransactionSet = .init()
+  private let sinceMs: Int64?
+  /// The transactions with a message from that time on. Their earlier messages are restored too.
+  private var recent: TransactionSet = .init()
   private var claimed: [SavedTopicID: AcknowledgedMessages] = [:]
   /// The topics in which entries after the cut may be restored.
   private(set) var extended: Set<SavedTopicID> = []
 
-  init(local: OriginKey, horizonMs: Int64) { (self.local, self.horizonMs) = (local, horizonMs) }
+  init(local: OriginKey, horizonMs: Int64, sinceMs: Int64?) {
+    (self.local, self.horizonMs, self.sinceMs) = (local, horizonMs, sinceMs)
+  }
 
   var candidateCount: Int { candidates.count }
 
@@ -83,6 +88,7 @@ struct TransactionCut: Sendable {
     guard let stamp = entry.payload.withUnsafeReadableBytes(TransactionStamp.init) else { return [] }
     let id: TransactionID = stamp.id
     let isLocal: Bool = entry.payload.withUnsafeReadableBytes { EntrySummary($0)?.hasOrigin != true }
+    if let sinceMs, !stamp.isRecord, LogCut.storedAtMs(entry) >= sinceMs { recent.insert(id) }
     if !isWithinCut, isLocal || !stamp.isRecord { continuing.insert(id) }
     if !isWithinCut, distantTopics.contains(run.topic) || LogCut.storedAtMs(entry) > horizonMs {
       distantTopics.insert(run.topic)
@@ -145,6 +151,12 @@ struct TransactionCut: Sendable {
     }
     return isWithinCut
       || isClaimed(Message(topic: topic, position: entry.position, origin: .init(of: entry, local: local)))
+  }
+
+  /// Whether the entry's transaction has a message that `--since` includes.
+  func reachesStart(_ entry: LogEntry) -> Bool {
+    guard let stamp = entry.payload.withUnsafeReadableBytes(TransactionStamp.init) else { return false }
+    return recent.contains(stamp.id)
   }
 
   private func isClaimed(_ message: Message) -> Bool {
