@@ -17,6 +17,11 @@ struct CutScope: Sendable {
   var reachMs: Int64 = 60_000
   /// The memory for the late entries that are moved, in all logs together.
   var lateBytes: Int = 256 << 20
+  /// When the deletion ended that began just after the time. Its logs confirm messages until then.
+  var deletionEndMs: Int64?
+
+  /// The time of the entries and cursors. Deletions, policies and partition counts are always those of ``atMs``.
+  var logsAtMs: Int64 { deletionEndMs ?? atMs }
 
   func includes(_ topic: TopicName) -> Bool {
     !topic.isSystemTopic && (topics.isEmpty || topics.contains(topic.partitionedTopic))
