@@ -72,6 +72,23 @@ import Testing
       rules(own, copy { ($0.expiryMs, $0.subscriptions) = (60_000, [backlog]) }).exposedSubscriptions.isEmpty != counts)
   }
 
+  @Test(arguments: [(500, 0, true), (700, 500, true), (700, 760, false), (800, 0, false)] as [(Int64, Int64, Bool)])
+  func anEqualQuotaExcusesOnlyWhatItWouldEvict(theirBytes: Int64, ownBytes: Int64, counts: Bool) {
+    func limited(_ bytes: Int64) -> CopySummary {
+      copy {
+        $0.evictionBytes = 800
+        $0.subscriptions = [.init(name: "s", generation: 0, backlogEntries: bytes / 10, backlogBytes: bytes)]
+        $0.isLoaded = true
+      }
+    }
+    var judged = rules(limited(ownBytes), limited(theirBytes))
+    #expect(judged.exposedSubscriptions.isEmpty != counts)
+    judged.isStandby = false
+    #expect(judged.exposedSubscriptions.isEmpty)
+    judged.areAllActive = true
+    #expect(judged.exposedSubscriptions.isEmpty != counts)
+  }
+
   @Test func theHistoryOfALostOriginCountsAfterARestore() {
     let theirs = copy { $0.history = [.init(region: "us", incarnation: 7): entry] }
     var after = rules(copy(), theirs, restored)

@@ -282,6 +282,36 @@ def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
             assert_backlog(drill, drill.await_failover(), "t", range(31))
 
 
+def test_a_fresh_discard_stops_a_first_failover(voters):
+    with AutoDrill(voters, "first", options=None) as drill:
+        publish(drill, "t", range(30))
+        eventually(lambda: backlog(drill, "eu") == 30, TIMEOUT)
+        voters.eu.admin("DELETE", f"persistent/{drill.namespace}/t/truncate")
+        assert "eu has discarded a backlog" in drill.cli("failover plan", "--to=eu", code=1)
+        assert "eu has discarded a backlog" in drill.cli("failover run", "--to=eu --yes", code=1)
+        await_lag(drill, "eu has discarded a backlog")
+        drill.cli("failover run", "--to=eu --yes --ignore-problems")
+
+
+def test_a_leftover_subscription_over_the_quota_stops_a_failover(voters):
+    with AutoDrill(voters, "leftover", options=None) as drill:
+        drill.cli("failover run", "--to=us --yes")
+        publish(drill, "t", range(30))
+        eventually(lambda: backlog(drill, "eu") == 30, TIMEOUT)
+        topic = f"{drill.namespace}/t"
+        for region in voters.regions:
+            voters.run(
+                "topics", "set-replicated-subscription-status", topic, "-s", "work", "--disable", f"--context={region}"
+            )
+        voters.us.admin("DELETE", f"persistent/{topic}/subscription/work")
+        quota = {"limitSize": 100, "limitTime": -1, "policy": "producer_request_hold"}
+        voters.eu.admin("POST", f"namespaces/{drill.namespace}/backlogQuota", quota)
+        await_unloaded(drill)
+        assert f"{topic} (subscription work exceeds" in drill.cli("failover plan", "--to=eu", code=1)
+        voters.run("topics", "unsubscribe", topic, "--subscription=work", "--context=eu")
+        drill.cli("failover run", "--to=eu --yes")
+
+
 def test_a_topic_that_a_standby_has_deleted_stops_a_planned_failover(voters):
     with AutoDrill(voters, "deleted", options=None) as drill:
         drill.cli("failover run", "--to=us --yes")

@@ -75,7 +75,7 @@ package struct CopyWork: Codable, Sendable {
       guard policies.plan.remoteClusters.contains(peer), var copy = try await read(name, policies, broker) else {
         break
       }
-      if isThorough, broker.resolver.home(of: name.namespace).region == broker.policies.localCluster {
+      if isThorough, broker.resolver.home(of: name.namespace).isActive(broker.policies.localCluster) {
         try await copy.readBacklogs()
       }
       result.summary = copy.summary
@@ -98,7 +98,8 @@ package struct CopyWork: Codable, Sendable {
     for case let entry? in [theirs.received, record.shortfalls[peer]?.listed.first { $0.topic == name }?.last]
     where isThorough { try await own?.identify(entry) }
     var rules = CopyRules(own?.summary, against: theirs, of: peer, record)
-    rules.isStandby = broker.resolver.home(of: name.namespace).region == peer
+    let active: String? = broker.resolver.home(of: name.namespace).region
+    (rules.isStandby, rules.areAllActive) = (active == peer, active == nil)
     rules.ownHistory = own?.watermarks ?? [:]
     rules.hasRetention = policies.retentionTimeMinutes != 0
     var result = Result(

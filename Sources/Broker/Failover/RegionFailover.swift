@@ -124,7 +124,13 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     facts.libraries = ConnectedLibrary.examples(of: part.libraries ?? [])
     facts.lastIDClients = ConnectedLibrary.examples(of: part.lastIDClients ?? [])
     facts.uncheckedTopics = part.uncheckedTopics
-    if target == local { facts.storageProblem = await testStorage() }
+    facts.admission = ProducerHolds(of: namespace, in: broker)
+    guard target == local else { return facts }
+    facts.storageProblem = await testStorage()
+    let own: TopicGlance = TopicGlance(at: [Standby(namespace: namespace, region: local)])
+    let glance: FailoverFacts = await own.facts(around: broker)[0]
+    facts.admission = glance.admission
+    if facts.problems.isEmpty { facts.problems = glance.problems }
     return facts
   }
 

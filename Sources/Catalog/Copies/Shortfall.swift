@@ -11,7 +11,7 @@ package struct Shortfall: Codable, Hashable, Sendable {
     case history
     /// Confirmed messages or a subscription, which the other region can send again.
     case behind
-    /// A subscription has passed messages that are unacknowledged in the active region.
+    /// A subscription has passed messages that are unacknowledged in an active region.
     case discarded
     /// Keys of a topic that only the active region has compacted.
     case keys
@@ -24,7 +24,7 @@ package struct Shortfall: Codable, Hashable, Sendable {
       self = Kind(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .other
     }
 
-    /// False for the warnings, which must not prevent a failover.
+    /// False for the warnings, which must not prevent an election.
     package var isLoss: Bool { self != .discarded && self != .keys && self != .order }
   }
 

@@ -129,7 +129,7 @@ struct FailoverTarget: ParsableArguments {
       var operation: FailoverOperation = FailoverOperation(namespace, to: target.name, in: mesh)
       (operation.isForced, operation.serviceURLs) = (force, serviceURLs)
       (operation.isStrict, operation.application, operation.messageIDs) = (strict, credential, messageIDs.choice)
-      operation.sharedAddress = address
+      (operation.sharedAddress, operation.comparesCopies) = (address, true)
       operation.onPlanWait = { ProgressLine.update($0) }
       configure(&operation)
       return operation

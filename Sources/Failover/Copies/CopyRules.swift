@@ -27,6 +27,8 @@ package struct CopyRules {
   private let earlier: Shortfall?
   /// Whether the other region is the active one.
   package var isStandby: Bool = false
+  /// Whether no region is the active one, so that clients can move from any region to any other.
+  package var areAllActive: Bool = false
   package var hasRetention: Bool = true
   /// The watermarks of all origins.
   package var ownHistory: [TopicTally.Origin: Position] = [:]
@@ -123,17 +125,20 @@ package struct CopyRules {
     }
   }
 
-  /// The active region's subscriptions that may need what their copies have discarded.
+  /// An active region's subscriptions that may need what their copies have discarded.
   package var exposedSubscriptions: [CopySummary.Subscription] {
-    guard isStandby, let own else { return [] }
+    guard isStandby || areAllActive, let own else { return [] }
     let copies: [Name: CopySummary.Subscription] = copies
     return replicated.filter { one in
       guard one.backlogEntries > 0, let copy = copies[Name(one.name)], copy.generation == one.generation,
         theirs.isLoaded || copy.backlogEntries < one.backlogEntries
       else { return false }
       // Equal policies take effect minutes apart.
-      if let bytes = theirs.evictionBytes, own.evictionBytes ?? .max >= bytes, one.backlogBytes >= bytes / 2 {
-        return false
+      if let bytes = theirs.evictionBytes, own.evictionBytes ?? .max >= bytes {
+        if one.backlogBytes >= bytes { return false }
+        // The regions' sizes differ, but an eviction leaves nearly the whole quota, less one message.
+        let left: Int64? = own.evictionBytes.map { $0 &- $0 / 10 &- one.backlogBytes / one.backlogEntries }
+        if one.backlogBytes >= bytes / 2, copy.backlogBytes >= left ?? .max { return false }
       }
       guard let ms = theirs.expiryMs, own.expiryMs ?? .max >= ms, let first = one.first else { return true }
       return first.ageMs < ms &- Self.slackMs

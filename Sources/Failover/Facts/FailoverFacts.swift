@@ -125,6 +125,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
   package var uncheckedTopics: Int?
   /// Why a test write failed; empty if it passed. Only the target makes one.
   package var storageProblem: String?
+  /// Only the target lists holds. Nil from an earlier release.
+  package var admission: ProducerHolds?
   /// Only the admin API sets it, because it never stops a failover.
   package var crossNamespaceTransactions: Crossing?
 

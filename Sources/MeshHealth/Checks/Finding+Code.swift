@@ -28,7 +28,7 @@ extension Finding {
     case members, etcd, revocations, witness
 
     // Before a failover.
-    case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary, transactionQuorum
+    case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary, transactionQuorum, heldProducers
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill, vote
     case clientAddress, credentials, application, openTransactions, noTransactions, crossNamespaceTransactions

@@ -1,20 +1,36 @@
+import Catalog
 import Failover
 import Verification
 
-/// The rules of ``Readiness`` about the target's storage, address, history and schemas.
+/// The rules of ``Readiness`` about the target's storage, address, history, quotas and schemas.
 struct TargetFitness {
   private let readiness: Readiness
   private var name: String { readiness.to }
 
   init(_ readiness: Readiness) { self.readiness = readiness }
 
-  var findings: [Finding] { copy + (condition + schemas).compactMap { $0 } }
+  var findings: [Finding] { copy + (condition + [heldProducers] + schemas).compactMap { $0 } }
 
-  /// Discards stay warnings, so that they delay no move.
+  /// A discarded backlog must not keep clients in a failing region.
   private var copy: [Finding] {
     guard let survey = readiness.target?.survey else { return [] }
     let health = CopyHealth(survey.states[name]?.copy, of: readiness.namespace, in: name, isActive: false)
-    return (health?.findings ?? []).map { $0.code == .doubt && survey.home.region != name ? $0.rated(.critical) : $0 }
+    let skipping: [Finding] = readiness.leavesFailingRegion ? [] : health?.discardedBacklogs ?? []
+    return (health?.findings ?? []).map {
+      ($0.code == .doubt || skipping.contains($0)) && survey.home.region != name ? $0.rated(.critical) : $0
+    }
+  }
+
+  private var heldProducers: Finding? {
+    guard let target = readiness.target else { return nil }
+    var others: [[String: BacklogQuota]] = []
+    for case (_, .topics(let facts)) in readiness.sources { others += facts.admission.map { [$0.quotas] } ?? [] }
+    let holds: [ProducerHolds.Hold] = target.facts.admission?.holds(unlikeIn: others) ?? []
+    return readiness.finding(
+      target.survey.home.region == name || readiness.leavesFailingRegion ? .warning : .critical, .heldProducers,
+      "\(name) would refuse the producers of these topics", items: holds.map { "\($0.topic) (\($0.cause))" },
+      remedy: "Let the backlog drain, or raise the limit in \(name). To delete an unused subscription: "
+        + "meridian topics unsubscribe TOPIC --subscription NAME --context \(name)")
   }
 
   private var condition: [Finding?] {

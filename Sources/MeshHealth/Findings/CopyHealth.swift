@@ -82,6 +82,9 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     ] + listed
   }
 
+  /// Those of the ``findings`` that make consumers skip messages, although the region is not in doubt.
+  package var discardedBacklogs: [Finding] { groups.filter { $0.kind == .discarded }.map(finding) }
+
   private func finding(_ group: Group) -> Finding {
     let more: String = group.count > group.examples.count ? " and \(group.count - group.examples.count) more" : ""
     let topics: String =
@@ -115,7 +118,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     case .discarded:
       finding(
         .discards,
-        "has discarded a backlog that the active region still has, so consumers would skip messages of \(topics) after a failover",
+        "has discarded a backlog that an active region still has, so consumers would skip messages of \(topics) after a failover",
         remedy: "Correct its TTL and backlog quota. Then let the consumers catch up, or run \(replace).")
     case .order:
       finding(

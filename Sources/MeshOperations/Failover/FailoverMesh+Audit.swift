@@ -8,10 +8,17 @@ extension FailoverMesh {
   /// stores what they find.
   func audit(_ namespace: NamespaceName, in target: String) async throws -> [String] {
     let states: [String: FailoverState] = try await survey(of: namespace, around: target).states
+    return await audit(namespace, in: target, states).compactMap { check in
+      check.reason.map { "Not checked: \(check.subject) (\($0))" }
+    }
+  }
+
+  /// Returns one check for each region that sends to the target.
+  func audit(_ namespace: NamespaceName, in target: String, _ states: [String: FailoverState]) async -> [PlanCheck] {
     let sources: [RegionClient] = states.filter { $0.value.destinations.contains(target) }.keys.sorted().compactMap {
       self[$0]?.client
     }
-    return await sources.concurrentMap { source -> String? in
+    return await sources.concurrentMap { source -> PlanCheck in
       let problem: String?
       do {
         let answer: AdminClient.Response = try await source.client.send(
@@ -20,7 +27,7 @@ extension FailoverMesh {
       } catch {
         problem = (error as? AdminClientError)?.status == 404 ? "\(source.name) runs an earlier release" : "\(error)"
       }
-      return problem.map { "Not checked: that \(target) has what it confirmed to \(source.name) (\($0))" }
-    }.compactMap { $0 }
+      return PlanCheck(subject: "that \(target) has what it confirmed to \(source.name)", reason: problem, findings: [])
+    }
   }
 }

@@ -33,6 +33,8 @@ package struct FailoverOperation: MeshOperation {
   package var ignoresProblems: Bool = false
   /// Whether a subscription that was exempted from replication is only a notice.
   var acceptsExemptions: Bool = false
+  /// Whether the plan has the copies compared, instead of showing the last pass of the background audit.
+  package var comparesCopies: Bool = false
   /// Whether warnings count as problems.
   package var isStrict: Bool = false
   /// The credential of an application that must be able to follow.
@@ -57,7 +59,7 @@ package struct FailoverOperation: MeshOperation {
     try await FailoverPlan(
       namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
       application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, messageIDs: messageIDs,
-      sharedAddress: sharedAddress, onWait: onPlanWait)
+      sharedAddress: sharedAddress, comparesCopies: comparesCopies, onWait: onPlanWait)
   }
 
   /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.
@@ -141,14 +143,14 @@ package struct FailoverOperation: MeshOperation {
     return coordinator
   }
 
-  /// The plan knows only the last pass of the background audit.
+  /// The plan may be old, or know only the last pass of the background audit.
   private func audit(_ plan: FailoverPlan, progress: (FailoverProgress) -> Void) async throws {
     guard !isForced, !ignoresProblems, plan.home.region != plan.to, plan.home.transition == nil else { return }
     let unchecked: [String] = try await mesh.audit(namespace, in: plan.to)
     if !unchecked.isEmpty { progress(FailoverProgress(event: nil, lines: unchecked)) }
     let record: CopyRecord? = try await mesh.survey(of: namespace, around: plan.to).states[plan.to]?.copy
     guard let health = CopyHealth(record, of: namespace, in: plan.to, isActive: false) else { return }
-    guard !health.isInDoubt else {
+    guard !health.isInDoubt, health.discardedBacklogs.isEmpty else {
       throw MeshError(
         lines: ["\(plan.to) may lack messages. Correct that, or add --ignore-problems."]
           + health.findings.flatMap(\.lines))

@@ -39,8 +39,9 @@ package struct FailoverPlan: Encodable, Sendable {
   package var hasProblems: Bool { findings.contains { $0.severity == .critical } }
   var hasWarnings: Bool { findings.contains { $0.severity >= .warning } }
 
-  /// Changes nothing.
+  /// Changes nothing, apart from what the background audit would store.
   /// - Parameters:
+  ///   - comparesCopies: whether a planned move gets a pass of the audit, instead of the result of the last one.
   ///   - serviceURLs: where clients reach the target, if the operator says so.
   ///   - choice: nil keeps the stored one.
   ///   - addressChoice: nil keeps the stored shared address.
@@ -49,9 +50,16 @@ package struct FailoverPlan: Encodable, Sendable {
     _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String],
     application: ClientCredential? = nil, acceptsExemptions: Bool = false, patience: Duration = .seconds(30),
     messageIDs choice: MessageIDChoice? = nil, sharedAddress addressChoice: SharedAddressChoice? = nil,
-    onWait: (String) -> Void = { _ in }
+    comparesCopies: Bool = false, onWait: (String) -> Void = { _ in }
   ) async throws {
-    let survey = try await mesh.survey(of: namespace, around: target.name)
+    let first: FailoverSurvey = try await mesh.survey(of: namespace, around: target.name)
+    var audits: [PlanCheck] = []
+    if comparesCopies, !isForced, first.home.region != target.name, first.home.transition == nil,
+      (try? first.check(to: target.name, isForced: false)) != nil
+    {
+      audits = await mesh.audit(namespace, in: target.name, first.states)
+    }
+    let survey: FailoverSurvey = audits.isEmpty ? first : try await mesh.survey(of: namespace, around: target.name)
     guard let state = survey.states[target.name] else {
       throw MeshError(survey.unreachable[target.name] ?? "region \(target.name) did not answer")
     }
@@ -124,7 +132,7 @@ package struct FailoverPlan: Encodable, Sendable {
       address: address, isForced: isForced, settings: settings, policies: policies, facts: known,
       application: application, group: mesh.group)
     let checks: [PlanCheck] =
-      await coverage(of: members, inspection) + inspection.run() + backups(of: members, state, in: mesh)
+      await coverage(of: members, inspection) + audits + inspection.run() + backups(of: members, state, in: mesh)
     let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection, changing: ids.changingPartitions)
       .findings
     let votes: [Finding] = isForced ? Self.missingMajority(of: state) : Self.missingVotes(in: survey, of: namespace)

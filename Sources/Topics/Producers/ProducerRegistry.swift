@@ -190,15 +190,20 @@ package struct ProducerRegistry: Sendable {
   }
 
   private func requireReplicationCapacity() throws(BrokerError) {
+    guard let region = regionAtBacklogLimit else { return }
+    throw BrokerError(
+      .quotaExceededHold,
+      "Cannot create producer on topic \(topic.name): the namespace has reached its replication backlog limit for region \(region)"
+    )
+  }
+
+  /// A destination whose replication backlog keeps producers out.
+  var regionAtBacklogLimit: String? {
     guard topic.replicationBacklogLimit?.action == .hold,
       let enforcer = topic.replicators.factory as? any BacklogLimitEnforcer
-    else { return }
-    for region in topic.policies.plan.remoteClusters.sorted()
-    where enforcer.holdsProducers(on: BacklogShare.Route(namespace: topic.name.namespace, destination: region)) {
-      throw BrokerError(
-        .quotaExceededHold,
-        "Cannot create producer on topic \(topic.name): the namespace has reached its replication backlog limit for region \(region)"
-      )
+    else { return nil }
+    return topic.policies.plan.remoteClusters.sorted().first {
+      enforcer.holdsProducers(on: BacklogShare.Route(namespace: topic.name.namespace, destination: $0))
     }
   }
 

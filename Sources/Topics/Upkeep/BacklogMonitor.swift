@@ -36,6 +36,19 @@ package struct BacklogMonitor: Sendable {
     return blockingPolicy
   }
 
+  /// The subscriptions for which a producer that comes now is refused, each with the type of the quota.
+  func blockingSubscriptions(nowMs: Int64) -> [(subscription: Subscription, quota: String)] {
+    guard exceededQuota(nowMs: nowMs) != nil else { return [] }
+    let (bySize, byAge): (String, String) = (BacklogQuota.destinationStorage, BacklogQuota.messageAge)
+    let limit: Int64? = state.exceeded[bySize] == nil ? nil : topic.policies.backlogQuotas[bySize]?.limitSize
+    let oldest: Position? = state.exceeded[byAge] == nil ? nil : backlogStart?.position
+    return topic.subscriptions.durable.compactMap { one -> (subscription: Subscription, quota: String)? in
+      guard let first: Position = one.cursor.firstMessage else { return nil }
+      if let limit, topic.log.messageSize(from: first) >= limit { return (one, bySize) }
+      return first == oldest ? (one, byAge) : nil
+    }
+  }
+
   package func checkQuotas(nowMs: Int64) {
     let type = BacklogQuota.destinationStorage
     if let quota = topic.policies.backlogQuotas[type], quota.limitSize >= 0 {

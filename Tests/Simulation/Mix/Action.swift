@@ -43,7 +43,7 @@ enum Action: Equatable {
 
   var isWork: Bool { if case .work = self { true } else { false } }
 
-  /// Whether it removes messages as a policy would, which delays no failover.
+  /// Whether it removes messages as a policy would, which delays no election.
   var isDiscard: Bool { if case .mistake(let kind) = self { kind != .deleteTopic } else { false } }
 
   var needs: [Mix.Feature] {
