@@ -6,10 +6,10 @@ public enum LedgerNumbers {
   public static let incarnation = "/region/incarnation"
   /// Up to where the numbers go of a region that follows ledgers of an earlier life.
   private static let followed = "/region/ledger-numbers"
-  /// When the numbers began to rise with time, in seconds since 1970.
+  /// When numbers were last skipped, in milliseconds since 1970.
   private static let clock: String = "/region/ledger-clock"
   /// Time then uses half of a region's numbers in 17 years, and no more after that.
-  private static let numbersPerSecond: Int64 = 8
+  private static let msPerNumber: Int64 = 125
   private static let sequence = "ledger-id"
   private static let bits: Int64 = 33
   /// Numbers are below.
@@ -34,16 +34,15 @@ public enum LedgerNumbers {
     try await store.raiseSequence(sequence, to: range(incarnation: incarnation).lowerBound)
   }
 
-  /// Skips numbers in proportion to the region's age. A region that starts from a copy of its disks does not know that, and
-  /// would otherwise give new messages the positions of lost ones, which other regions still have.
-  package static func skipPast(nowMs: Int64, incarnation: UInt64, in store: any MetadataStore) async throws {
-    guard let begun = try await number(clock, in: store) else {
-      try await store.update(clock) { $0?.value ?? Array("\(max(nowMs, 0) / 1000)".utf8) }
-      return
+  /// Skips numbers in proportion to the time since the last call. A region that starts from a copy of its disks does not
+  /// know that, and would otherwise give new messages the positions of lost ones, which other regions still have.
+  package static func skipAhead(nowMs: Int64, in store: any MetadataStore) async throws {
+    if let lastMs = try await number(clock, in: store).map({ Int64(clamping: $0) }), nowMs > lastMs {
+      let next: Int64 = try await store.nextSequence(sequence)
+      let middle: Int64 = ((next >> bits) << bits) + (1 << (bits - 1))
+      try await store.raiseSequence(sequence, to: min(next + (nowMs - lastMs) / msPerNumber, middle))
     }
-    let age: Int64 = min(max(nowMs / 1000, 0) - Int64(clamping: begun), (1 << (bits - 1)) / numbersPerSecond)
-    guard age > 0 else { return }
-    try await store.raiseSequence(sequence, to: range(incarnation: incarnation).lowerBound + age * numbersPerSecond)
+    try await store.put(clock, Array("\(max(nowMs, 0))".utf8))
   }
 
   /// Has all later ledgers of the region get higher numbers than this one, which belongs to one of its topics.

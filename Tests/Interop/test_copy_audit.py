@@ -136,13 +136,17 @@ def test_a_restored_active_region_yields_and_is_repaired(voters):
         assert_complete(drill, "us")
 
 
-def restore_an_origin(drill):
+def restore_an_origin(drill, lost_ledgers=0):
     """`us` loses 10 to 19, of which the consumer has acknowledged the first five."""
     drill.cli("failover run", "--to=us --yes")
     publish(drill, "t", range(10))
     consume(drill, "us", range(10))
+    first = drill.voters.us.admin("GET", f"persistent/{drill.namespace}/t/internalStats")["ledgers"][0]["ledgerId"]
     await_unloaded(drill)
     take_snapshot(drill.voters.us)
+    # Like a region that creates ledgers faster than a start skips their IDs.
+    jump = {"sources": [], "lastLedgers": [first + lost_ledgers]}
+    drill.voters.us.admin("POST", f"/meridian/v1/namespaces/{drill.namespace}/copy/refill", jump)
     publish(drill, "t", range(10, 20))
     consume(drill, "us", range(10, 15))
     eventually(lambda: backlog(drill, "eu") == 5, TIMEOUT)
@@ -183,12 +187,7 @@ def test_a_restored_region_that_serves_before_its_repair_skips_nothing(voters):
 
 def test_messages_at_reused_positions_are_delivered_and_not_replaced_silently(voters):
     with AutoDrill(voters, "reused", None) as drill:
-        # Like a region that has created ledgers faster than a start skips their IDs.
-        publish(drill, "other", [0])
-        first = voters.us.admin("GET", f"persistent/{drill.namespace}/other/internalStats")["ledgers"][0]["ledgerId"]
-        jump = {"sources": [], "lastLedgers": [first + 10**6]}
-        voters.us.admin("POST", f"/meridian/v1/namespaces/{drill.namespace}/copy/refill", jump)
-        restore_an_origin(drill)
+        restore_an_origin(drill, lost_ledgers=10**6)
         publish(drill, "t", range(20, 40))
         await_lag(drill, "BLOCKED")
         command = ("replication", "refill", f"{drill.namespace}/t", "--region=us", "--replace", "--yes")

@@ -19,17 +19,17 @@ import Testing
     }
   }
 
-  @Test func aStartSkipsLedgerIDsByTheRegionsAge() async throws {
+  @Test func aStartSkipsLedgerIDsByTheTimeSinceTheLastOne() async throws {
     try await withStore { store, _ in
       let first = LedgerNumbers.range(incarnation: 7).lowerBound
       func start(atSeconds seconds: Int64) async throws -> Int64 {
         try await LedgerNumbers.begin(incarnation: 7, in: store)
-        try await LedgerNumbers.skipPast(nowMs: seconds * 1000, incarnation: 7, in: store)
+        try await LedgerNumbers.skipAhead(nowMs: seconds * 1000, in: store)
         return try await store.nextSequence("ledger-id") - first
       }
       #expect(try await start(atSeconds: 5000) == 1)
-      #expect(try await start(atSeconds: 5100) == 801)
-      #expect(try await start(atSeconds: 10) == 802)
+      #expect(try await start(atSeconds: 5100) == 803)
+      #expect(try await start(atSeconds: 10) == 804)
       #expect(try await start(atSeconds: 1 << 50) == 1 << 32 + 1)
     }
   }

@@ -29,6 +29,8 @@ extension Replicator {
     }
   }
 
+  var lastShared: Position { rollback == .reused ? state.acknowledged : lastSentAnywhere }
+
   func verify(_ stamp: OriginStamp?, of stream: OutboundStream) {
     // Their ledgers were re-attached.
     if let lost = lostPositions, topic.log.contains(lost.upperBound) { lostPositions = nil }

@@ -50,7 +50,7 @@ package struct BrokerCore: Sendable {
     var configuration = configuration
     configuration.incarnation = try await RegionIncarnation.loadOrCreate(in: metadata)
     try await LedgerNumbers.begin(incarnation: configuration.incarnation, in: metadata)
-    try await LedgerNumbers.skipPast(nowMs: WallClock.nowMs(), incarnation: configuration.incarnation, in: metadata)
+    try await LedgerNumbers.skipAhead(nowMs: WallClock.nowMs(), in: metadata)
     let policies = try await PolicyStore.open(
       metadata: metadata, localCluster: configuration.clusterName, logger: logger)
     parts.add("the policy store") { policies.close() }

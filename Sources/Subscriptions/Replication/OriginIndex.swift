@@ -48,8 +48,6 @@ package final class OriginIndex: @unchecked Sendable {
   /// position of this log, and they precede its local entries.
   var restoredThrough: Position? { holdings().watermarks[local] }
 
-  var awaitsRestored: Bool { holdings().awaitsRestored }
-
   /// Indexes new entries while they are in the tail cache, which saves reading them from bookies later.
   package func followTail() {
     guard !isFollowing, let next = entry(after: followed) else { return }

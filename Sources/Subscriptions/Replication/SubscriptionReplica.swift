@@ -293,8 +293,6 @@ package final class SubscriptionReplica: @unchecked Sendable {
     }
     let revision = revision
     var rest = replaysTable(in: epoch) ? MessageSet() : progress.acknowledged
-    // An entry of this region that the log does not have yet was lost, and a new message could get its position.
-    if !index.awaitsRestored { rest.remove(index.local, after: index.log.lastConfirmed, through: .latest) }
     let inputs: MessageSet = doubted.messages(
       among: distrusted?.including(rest, from: region) ?? rest, reportedBy: region)
     if place != nil || !inputs.isEmpty, distrusted == nil { distrusted = DistrustedReports(index, cursor) }

@@ -2,6 +2,7 @@ import Access
 import Bytes
 import Catalog
 import Protobuf
+import TopicLog
 
 /// Bytes that are not a valid report, reply or record.
 package struct InvalidReport: Error, CustomStringConvertible {
@@ -36,8 +37,8 @@ package struct SubscriptionReport: Hashable, Sendable {
     var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
     package var barrier: ReportBarrier?
 
-    package mutating func removeAcknowledgements(of origin: OriginKey) {
-      acknowledged.remove(through: [origin: .latest])
+    package mutating func removeAcknowledgements(of origin: OriginKey, after last: Position) {
+      acknowledged.remove(origin, after: last, through: .latest)
     }
   }
 

@@ -3,6 +3,7 @@ import Bytes
 import Catalog
 import EventLoops
 import Subscriptions
+import TopicLog
 
 /// Applies the reports of other regions to one topic, one at a time for each subscription. Confined to the topic's loop.
 final class ReportInbox: @unchecked Sendable {
@@ -127,9 +128,11 @@ final class ReportInbox: @unchecked Sendable {
       }
       switch report.content {
       case .progress(var progress):
-        // The region means other messages by this log's positions.
-        if (topic.runningReplicators[region] as? any DrainableReplicator)?.hasUnsendableMessages == true {
-          progress.removeAcknowledgements(of: OriginKey(region: topic.localCluster, incarnation: topic.incarnation))
+        // Beyond that, the region means messages that this one has lost in a restore, and new ones may have their positions.
+        if topic.inboundRefill == nil, let transport = topic.runningReplicators[region] as? any SubscriptionTransport {
+          progress.removeAcknowledgements(
+            of: OriginKey(region: topic.localCluster, incarnation: topic.incarnation),
+            after: max(transport.lastShared, topic.restoredThrough ?? .earliest))
         }
         return try await apply(progress, to: report.subscription, from: region, in: topic)
       case .deleted(let epoch, let failoverEpoch):

@@ -18,6 +18,8 @@ package protocol SubscriptionTransport: TopicReplicator {
   var reportRoute: ReportRoute { get }
   /// The local positions after the lower bound that the other region has, and this log has lost.
   var lostPositions: ClosedRange<Position>? { get }
+  /// The other region can have no later entry of this log.
+  var lastShared: Position { get }
   /// Sends encoded reports on the stream's connection, and returns the encoded replies.
   func send(reports: [[UInt8]]) -> EventLoopFuture<[[UInt8]]>
 }
