@@ -22,15 +22,13 @@ import Testing
   @Test func aStartSkipsLedgerIDsByTheTimeSinceTheLastOne() async throws {
     try await withStore { store, _ in
       let first = LedgerNumbers.range(incarnation: 7).lowerBound
-      func start(atSeconds seconds: Int64) async throws -> Int64 {
-        try await LedgerNumbers.begin(incarnation: 7, in: store)
+      try await LedgerNumbers.begin(incarnation: 7, in: store)
+      var ids: [Int64] = []
+      for seconds: Int64 in [5000, 5100, 10, 1 << 50] {
         try await LedgerNumbers.skipAhead(nowMs: seconds * 1000, in: store)
-        return try await store.nextSequence("ledger-id") - first
+        ids.append(try await store.nextSequence("ledger-id") - first)
       }
-      #expect(try await start(atSeconds: 5000) == 1)
-      #expect(try await start(atSeconds: 5100) == 803)
-      #expect(try await start(atSeconds: 10) == 804)
-      #expect(try await start(atSeconds: 1 << 50) == 1 << 32 + 1)
+      #expect(ids == [1, 803, 804, 4_294_967_297])
     }
   }
 
