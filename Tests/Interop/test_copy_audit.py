@@ -249,6 +249,7 @@ def test_ledgers_that_are_adopted_after_new_traffic_reach_subscriptions_and_regi
             voters.run("ledgers", "adopt", f"{drill.namespace}/{topic}", "--context=us")
             assert_backlog(drill, "us", topic, range(2, 6))
         await_lag(drill, f"{lagging} after")
+        eventually(lambda: "us may lack" not in drill.lag(), TIMEOUT, 1, "the audit finds the adopted messages")
         voters.run("replication", "refill", f"{drill.namespace}/{lagging}", "--region=eu", "--replace", "--yes")
         drill.await_ok()
         drill.cli("failover run", "--to=eu --yes")
