@@ -9,7 +9,7 @@ from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
 from meridian import eventually
 from processes import run
 from sites import Sites
-from test_copy_audit import assert_backlog, publish
+from test_copy_audit import assert_backlog, await_replicated, publish
 
 # Since it was written, `former` has lost its grant, the retention has grown, and drill/gone was deleted.
 STALE_FILE = """
@@ -65,6 +65,7 @@ def test_a_destroyed_region_becomes_a_full_member_and_takes_over(voters):
         unlisted.cli("failover run", "--to=us --yes")
         for one in (drill, unlisted):
             publish(one, "t", range(5))
+            await_replicated(one, "t", 5)
             one.await_ok()
         destroy(us)
         drill.await_failover()
