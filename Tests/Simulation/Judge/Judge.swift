@@ -126,7 +126,11 @@ final class Judge: @unchecked Sendable {
       message.damage.append(event)
       message.isAcknowledgedEverywhere = false
       if !message.hasReceipt { message.repeatExcuse = .forgottenSequenceID }
-      if holders(of: message).map(\.number) == [region.number] { message.lossExcuse = .lastCopy }
+      if holders(of: message).map(\.number) == [region.number] {
+        message.lossExcuse = .lastCopy
+        // Its ledger can be re-attached, but its schema was in the metadata.
+        if action == .operation(.restoreMetadata) { message.schemaExcuse = .lastCopy }
+      }
       // The region may have the only record of the commit.
       if let transaction = message.transaction, !transaction.isSettled,
         message.attempts.contains(where: { $0 === region }),

@@ -29,6 +29,8 @@ final class Promise: CustomStringConvertible, @unchecked Sendable {
   var damage: [Damage] = []
   /// Why it may be missing, out of order, or stored once for each attempt.
   var lossExcuse: Excuse?
+  /// Why no region may know its schema.
+  var schemaExcuse: Excuse?
   var orderExcuse: Excuse?
   var repeatExcuse: Excuse?
 

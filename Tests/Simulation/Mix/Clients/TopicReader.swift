@@ -151,6 +151,9 @@ final class TopicReader: @unchecked Sendable {
       try MessageMetadata(decoding: EntryHeader.parse(entry).metadata).schemaVersion?.readableBytesView
         ?? ByteBuffer().readableBytesView)
     if schemas[version] != schema.text { schemas[version] = try await client.schema(version: version) }
+    if schemas[version] == nil, sites.stage.excuse("the schema of \(message)", by: message.schemaExcuse) {
+      return messages
+    }
     if schemas[version] != schema.text {
       judge.report(
         .schema, "\(message) of f\(schema.field) is decoded with \(schemas[version] ?? "nothing")", about: [message])
