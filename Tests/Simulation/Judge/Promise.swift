@@ -29,10 +29,10 @@ final class Promise: CustomStringConvertible, @unchecked Sendable {
   var damage: [Damage] = []
   /// Why it may be missing, out of order, or stored once for each attempt.
   var lossExcuse: Excuse?
-  /// Why no region may know its schema.
-  var schemaExcuse: Excuse?
   var orderExcuse: Excuse?
   var repeatExcuse: Excuse?
+  /// Why no region may know its schema.
+  var schemaExcuse: Excuse?
 
   init(
     _ number: Int, _ topic: TopicName, key: String, _ schema: RecordSchema?, _ transaction: PromisedTransaction?,
