@@ -42,6 +42,7 @@ struct OrphanAdoption: Sendable {
   let subscription: String
   let isDryRun: Bool
   let allowsLoss: Bool
+  let offloaded: ResentEntries.Reader
 
   private var operations: LedgerOperator { search.operations }
 
@@ -177,7 +178,8 @@ struct OrphanAdoption: Sendable {
       if let orphan = part.found.orphan, part.last >= 0,
         try await header(part.last, orphan)?.brokerEntryMetadata?.origin != nil
       {
-        let resent = try await ResentEntries(in: listed.filter { $0 > part.id }, fences: !isDryRun, operations)
+        let resent = try await ResentEntries(
+          in: listed.filter { $0 > part.id }, fences: !isDryRun, operations, offloaded: offloaded)
         part.last = try await resent.lastNeeded(of: orphan, through: part.last)
         part.length = try await length(of: orphan, through: part.last)
       }

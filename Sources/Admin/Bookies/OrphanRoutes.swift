@@ -1,3 +1,4 @@
+import Broker
 import Catalog
 import Bytes
 import Ledgers
@@ -33,7 +34,8 @@ struct OrphanRoutes {
       let adoption = OrphanAdoption(
         search: try await Self.search(services), topic: topic,
         subscription: request.query["subscription"] ?? Self.subscription, isDryRun: try request.flag("dry_run"),
-        allowsLoss: try request.flag("allow_loss"))
+        allowsLoss: try request.flag("allow_loss"),
+        offloaded: { try await services.sources.member?.storedEntry(at: $0, of: topic) })
       return try .json(try await adoption.run(of: source, only: wish?.ledgers.map { Set($0) }))
     }
   }
