@@ -1,4 +1,5 @@
 import Bookie
+import Broker
 import Ledgers
 import MetadataStore
 import Telemetry
@@ -29,9 +30,12 @@ public struct BookieAdminSources: Sendable {
 struct BookieAdminServices: Sendable {
   var sources: BookieAdminSources
   var logger: Logger
+  /// Nil in a bookie's process.
+  let broker: Broker?
   let jobs = BookieJobs()
 
-  init(sources: BookieAdminSources, logger: Logger) {
+  init(sources: BookieAdminSources, broker: Broker? = nil, logger: Logger) {
+    self.broker = broker
     self.sources = sources
     self.logger = logger
   }

@@ -35,7 +35,7 @@ struct OrphanRoutes {
         search: try await Self.search(services), topic: topic,
         subscription: request.query["subscription"] ?? Self.subscription, isDryRun: try request.flag("dry_run"),
         allowsLoss: try request.flag("allow_loss"),
-        offloaded: { try await services.sources.member?.storedEntry(at: $0, of: topic) })
+        offloaded: { try await services.broker?.storedEntry(at: $0, of: topic) })
       return try .json(try await adoption.run(of: source, only: wish?.ledgers.map { Set($0) }))
     }
   }

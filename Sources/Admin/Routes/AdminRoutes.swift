@@ -62,7 +62,9 @@ enum AdminRoutes {
     RevocationRoutes(services: services).register(&routes)
     ConsoleRoutes(services: services, logger: logger, health: health).register(&routes)
     if let storage = services.sources.storage {
-      BookieAdminRoutes(services: BookieAdminServices(sources: storage, logger: logger)).register(&routes)
+      BookieAdminRoutes(
+        services: BookieAdminServices(sources: storage, broker: services.sources.member, logger: logger)
+      ).register(&routes)
     }
     return routes.table
   }
