@@ -2,6 +2,8 @@
 public struct MeshError: Error, CustomStringConvertible, Sendable, Equatable {
   /// The lines of the message, not yet escaped.
   public let lines: [String]
+  /// Whether a region answered with 409.
+  var isConflict: Bool = false
 
   /// The message on one line.
   public var description: String { lines.joined(separator: " ") }

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import pulsar
@@ -35,6 +36,14 @@ def reaches(site, path, value):
 
 def grants(site, namespace):
     return site.admin("GET", f"namespaces/{namespace}/permissions")
+
+
+def test_concurrent_first_enables_all_succeed(tmp_path):
+    names = ["acme/a", "acme/b", "acme/b", "other/c"]
+    with Sites(tmp_path) as fresh, ThreadPoolExecutor(len(names)) as pool:
+        list(pool.map(lambda name: fresh.run("replication", "enable", name, "--regions", "us,eu"), names))
+        for name in set(names):
+            assert "changed peer" not in fresh.run("replication", "enable", name, "--regions", "us,eu", "--dry-run")
 
 
 def test_enable_copies_and_syncs_in_both_directions(sites):

@@ -45,7 +45,14 @@ struct PeerRoutes {
       peer.namespaces = try peer.namespaces.map { try NamespaceName($0).description }
       let region = try request.parameter("region")
       _ = try await services.policies.cluster(region)
-      try await sources.store.update(region) { _ in peer }
+      let keepsNamespaces: Bool = try request.flag("keepNamespaces")
+      try await sources.store.update(region) { [peer] present in
+        guard keepsNamespaces, let present else { return peer }
+        let listed: Set<String> = Set(peer.namespaces)
+        var merged: PeerRegion = peer
+        merged.namespaces += present.namespaces.filter { !listed.contains($0) }
+        return merged
+      }
       var response = AdminResponse.noContent
       response.audited = peer.authorities.map(\.fingerprint).joined(separator: ",")
       return response

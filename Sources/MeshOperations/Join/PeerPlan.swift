@@ -43,6 +43,8 @@ struct PeerPlan {
       region.name, "\(knownPeer == nil ? "new" : "changed") \(what)", "PUT", AdminPath.meridian(["peers", other.name]),
       peer)
     change.isDetail = before == after
+    // Another command may add a namespace at the same time.
+    change.query = ["keepNamespaces": "true"]
     changes.append(change)
   }
 

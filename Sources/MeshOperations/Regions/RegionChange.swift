@@ -10,6 +10,7 @@ package struct RegionChange: Sendable {
   var method: String
   /// Percent-encoded.
   var path: String
+  var query: [String: String] = [:]
   var body: [UInt8]?
 
   package var line: String { "\(region): \(summary)" }

@@ -29,7 +29,9 @@ package struct RegionClient: Sendable {
         case .verify: (nil, "Store a tenant admin or superuser credential with `meridian context add`.")
         }
       let isDenied: Bool = error.status == 401 || error.status == 403
-      return MeshError("\(label ?? "")\(error)\(isDenied ? ". \(remedy)" : "")")
+      var failure = MeshError("\(label ?? "")\(error)\(isDenied ? ". \(remedy)" : "")")
+      failure.isConflict = error.status == 409
+      return failure
     }
   }
 
@@ -136,7 +138,7 @@ package struct RegionClient: Sendable {
 
   @discardableResult
   func send(_ change: RegionChange) async throws -> [UInt8] {
-    do { return try await client.send(change.method, change.path, body: change.body).body } catch {
+    do { return try await client.send(change.method, change.path, query: change.query, body: change.body).body } catch {
       throw failure(error)
     }
   }

@@ -166,7 +166,17 @@ package struct EnableOperation: MeshOperation {
   }
 
   package func run(_ plan: Plan, progress: @escaping @Sendable (SetupProgress) -> Void) async throws -> Outcome {
-    try await regions.apply(plan.changes) { if plan.changes.shows($0) { progress(.applied($0.line)) } }
+    for change in plan.changes {
+      do {
+        try await regions.apply([change]) { if plan.changes.shows($0) { progress(.applied($0.line)) } }
+      } catch let error as MeshError where error.isConflict {
+        // Another command may have created it meanwhile. Any other conflict occurs again.
+        let rest: [RegionChange] = try await self.plan().changes.filter {
+          $0.region == change.region && $0.path == change.path
+        }
+        try await regions.apply(rest) { progress(.applied($0.line)) }
+      }
+    }
     progress(.awaitingLinks)
     let joiner: RegionJoiner = RegionJoiner(regions: regions, namespaces: [namespace], relay: plan.relay)
     var faults: [String] = try await joiner.checkLinks(withNamespaces: true)
