@@ -57,6 +57,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     let plan: RebuildPlan = try await operation.plan()
     let name: String = plan.region.name
     say(["Rebuild \(name):"] + ApplyReport.summary(of: plan.steps).map { "  \($0)" } + plan.findings.flatMap(\.lines))
+    say(lossWarning(of: plan))
     guard !dryRun else { return say(["Nothing was changed: this is a dry run."]) }
     if !yes { try Confirmation.ask(for: name, "\(name) will be rebuilt from the other regions", or: "--yes") }
     let interrupt: LastWord = LastWord(grace: .zero) { "Interrupted. Repeat the command to finish the rebuild." }
@@ -83,20 +84,25 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     let name: String = plan.region.name
     let moved: [String] = plan.namespaces.filter { ($0.activeRegion ?? name) != name }.map { "\($0.name)" }
     let count: String = Humanize.counted(plan.namespaces.count, "namespace")
-    let exposed: [String] = plan.namespaces.filter(\.mayHaveLostMessages).map { "\($0.name)" }
-    let loss: String =
-      "Warning: any message that the old \(name) had not replicated is lost. That can affect "
-      + "\(exposed.prefix(10).joined(separator: ", "))\(exposed.count > 10 ? " and \(exposed.count - 10) more" : "")."
     var lines: [String] = ["\(name) is open to clients, and has \(count) of the mesh."]
     if hasNotes { lines.append("The notes above say what was not restored or compared.") }
     lines += Arguments.items(without).map {
       "Warning: \(name) lacks the messages of \($0) until \($0) returns. If it will not, repeat this with --lost \($0)."
     }
-    if !exposed.isEmpty { lines.append(loss) }
+    lines += lossWarning(of: plan)
     lines.append("To check the mesh: meridian lag --until-ok")
     lines.append("To see what still differs from the file, run `meridian mesh apply` with --dry-run.")
     return lines
       + moved.prefix(10).map { "To fail back, if you want to: meridian failover run \($0) --to \(name)" }
+  }
+
+  /// No region has these messages, so health cannot report them afterwards.
+  private func lossWarning(of plan: RebuildPlan) -> [String] {
+    let exposed: [String] = plan.namespaces.filter(\.mayHaveLostMessages).map { "\($0.name)" }
+    let loss: String =
+      "Warning: any message that the old \(plan.region.name) had not replicated is lost. That can affect "
+      + "\(exposed.prefix(10).joined(separator: ", "))\(exposed.count > 10 ? " and \(exposed.count - 10) more" : "")."
+    return exposed.isEmpty ? [] : [loss]
   }
 
   private func say(_ lines: [String]) {
