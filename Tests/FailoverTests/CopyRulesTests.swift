@@ -47,6 +47,22 @@ import Testing
     #expect(rules(nil, theirs).loss { _ in .missing } == nil)
   }
 
+  @Test func aTopicThatARestoredStandbyBringsBackIsNoLoss() {
+    func isLoss(restoredAtMs: Int64?, isStandby: Bool = false, _ record: CopyRecord = CopyRecord()) -> Bool? {
+      var judged = rules(nil, copy { ($0.received, $0.restoredAtMs) = (entry, restoredAtMs) }, record)
+      judged.isStandby = isStandby
+      return judged.loss { _ in .missing }?.isLoss
+    }
+    #expect(isLoss(restoredAtMs: 2_000_000) == false)
+    #expect(isLoss(restoredAtMs: nil) == true)
+    #expect(isLoss(restoredAtMs: 500_000) == true, "the topic was in use after the restore")
+    #expect(isLoss(restoredAtMs: 2_000_000, isStandby: true) == true)
+    #expect(isLoss(restoredAtMs: 2_000_000, restored) == true)
+    var cancelled = CopyRecord()
+    cancelled.noteCancelledRefill(of: topic, from: ["us"])
+    #expect(isLoss(restoredAtMs: 2_000_000, cancelled) == true)
+  }
+
   @Test func anOriginsHoleOutlastsTheWatermarkButNotRetention() throws {
     var (theirs, record) = (copy { $0.received = entry }, restored)
     #expect(rules(copy(), theirs).loss { _ in .reused } == nil)

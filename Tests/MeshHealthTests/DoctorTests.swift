@@ -1,3 +1,4 @@
+import Catalog
 import Members
 import Statistics
 import TestSupport
@@ -73,6 +74,32 @@ import Transport
       rows(try RegionStatus(decoding: us.encoded())) == ["fail us: transaction", "fail us: replication from Pulsar"])
     us.abandonedTransactions = [.init(id: "0:7 --yes", region: "us", namespace: "a/b", topic: "a/b/t", messages: 1)]
     #expect(throws: (any Error).self) { try RegionStatus(decoding: us.encoded()) }
+  }
+
+  @Test(arguments: [
+    ("t", false, "create persistent://a/b/t"),
+    ("t-partition-2", false, "create-partitioned-topic persistent://a/b/t --partitions 3"),
+    ("t-partition-2", true, "update-partitioned-topic persistent://a/b/t --partitions 3"),
+  ])
+  func aMissingTopicFailsWithItsCommand(name: String, hasPartitions: Bool, command: String) throws {
+    var us = Fixture.status("us")
+    us.missingTopics = [MissingTopic(try TopicName("persistent://a/b/\(name)"), in: "us", hasPartitions: hasPartitions)]
+    #expect(rows(try RegionStatus(decoding: us.encoded())) == ["fail us: missing topic"])
+    let lag = Fixture.view(us).lag(asOfMs: 0)
+    #expect(lag.verdict() == .warning)
+    #expect(StalledTopicChecks(lag: lag).findings.first?.remedy.contains("topics \(command) --context us`") == true)
+  }
+
+  @Test func aRestoredRegionIsBlamedForATopicThatHasReturned() throws {
+    let topic = try TopicName("persistent://a/b/t")
+    var (record, shortfall) = (CopyRecord(), Shortfall(.deleted, in: topic))
+    shortfall.restoredRegion = "eu"
+    record.conclude(Shortfalls([shortfall]), isWhole: true, by: "eu")
+    let health = try #require(CopyHealth(record, of: topic.namespace, in: "us", isActive: true))
+    let finding = try #require(health.findings.first)
+    #expect(!health.isInDoubt && finding.code != .doubt && finding.text.hasPrefix("eu was restored"))
+    #expect(finding.remedy.contains("topics delete persistent://a/b/t --force --context eu`"))
+    #expect(finding.remedy.contains("refill a/b --region us`"))
   }
 
   @Test func onlyAStoreInUseFails() {

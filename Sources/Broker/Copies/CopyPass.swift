@@ -91,7 +91,7 @@ package struct CopyPass {
     func forget() async throws {
       // A known loss stays until it is repaired or accepted.
       guard let own,
-        own.shortfalls[peer]?.listed.allSatisfy({ $0.kind == .behind || !$0.kind.isLoss }) ?? own.awaits.contains(peer)
+        own.shortfalls[peer]?.listed.allSatisfy({ $0.kind == .behind || !$0.isLoss }) ?? own.awaits.contains(peer)
       else { return }
       try await broker.policies.updateCopy(of: namespace) { if $0.revision == own.revision { $0.forget(peer) } }
     }

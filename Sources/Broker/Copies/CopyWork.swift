@@ -78,6 +78,7 @@ package struct CopyWork: Codable, Sendable {
       if isThorough, broker.resolver.home(of: name.namespace).isActive(broker.policies.localCluster) {
         try await copy.readBacklogs()
       }
+      copy.noteRestore(atMs: broker.policies.cachedPolicies(for: name.namespace)?.copyRecord?.restoredAtMs)
       result.summary = copy.summary
     case .compare(let copies, let record):
       guard let theirs = copies.first(where: { $0.topic == name }) else { break }

@@ -26,6 +26,7 @@ package final class TopicProvider: Sendable {
   private let loadQueue: TopicLoadQueue
   private let loopTurns: NIOLockedValueBox<LoopTurns> = NIOLockedValueBox(LoopTurns())
   private let observer: NIOLockedValueBox<Observer> = NIOLockedValueBox(Observer())
+  private let missing: NIOLockedValueBox<MissingTopicRequests> = NIOLockedValueBox(MissingTopicRequests())
 
   init(
     context: BrokerContext, directory: TopicDirectory, idleTopics: IdleTopics, counters: BrokerCounters,
@@ -99,11 +100,27 @@ package final class TopicProvider: Sendable {
     } catch let error as BrokerError where error.kind == .topicNotFound {
       // A pattern subscription creates no topics, and finds a missing one again by itself.
       guard createIfMissing, let takeover = resolver.home(of: name.namespace).takeover else { throw error }
+      missing.withLockedValue { $0.note(name, now: .now()) }
       let lost: String = takeover.regions.joined(separator: " or ")
       throw BrokerError.notReady(
         "\(error.message). If it was created in \(lost) just before the failover, create it in "
           + "\(context.policies.localCluster) too, or wait until it is replicated")
     }
+  }
+
+  /// The topics that clients keep retrying after a takeover.
+  package func missingTopics() -> [MissingTopic]? {
+    var found: [MissingTopic] = []
+    let names: [TopicName] = missing.withLockedValue { $0.lasting(now: .now()) }
+    for name in names {
+      let partitions: Int? = context.policies.cachedPartitions(of: name.partitionedTopic)?.partitions
+      if directory.isLoaded(name) || (partitions ?? 0) > (name.partition ?? 0) {
+        missing.withLockedValue { $0.forget(name) }
+      } else {
+        found.append(MissingTopic(name, in: context.policies.localCluster, hasPartitions: partitions != nil))
+      }
+    }
+    return MissingTopic.listed(found)
   }
 
   /// A persistent topic that exists.

@@ -46,6 +46,11 @@ package struct Shortfall: Codable, Hashable, Sendable {
   package var isAccepted: Bool = false
   /// The region that published the messages, if the namespace is no longer replicated there.
   package let formerRegion: String?
+  /// The region that has the deleted topic, if a restore from an older copy may have brought it back there.
+  package var restoredRegion: String?
+
+  /// Whether it puts this region in doubt.
+  package var isLoss: Bool { kind.isLoss && restoredRegion == nil }
 
   package init(_ kind: Kind, in topic: TopicName, last: Entry? = nil, formerRegion: String? = nil) {
     (self.topic, self.kind, self.last, self.formerRegion) = (topic, kind, last, formerRegion)
@@ -68,14 +73,14 @@ package struct Shortfalls: Codable, Hashable, Sendable {
   package var isEmpty: Bool { listed.isEmpty && unlisted == 0 && untracked == 0 }
   package var open: [Shortfall] { listed.filter { !$0.isAccepted } }
   package var openUnlisted: Int { max(0, Int(unlisted) - Int(acceptedUnlisted)) + Int(untracked) }
-  package var hasLoss: Bool { openUnlisted > 0 || open.contains(where: \.kind.isLoss) }
+  package var hasLoss: Bool { openUnlisted > 0 || open.contains(where: \.isLoss) }
 
   /// Replaces an earlier one of the same topic.
   package mutating func add(_ shortfall: Shortfall) {
     if let index = listed.firstIndex(where: { $0.topic == shortfall.topic }) { return listed[index] = shortfall }
     guard listed.count >= Self.mostListed else { return listed.append(shortfall) }
-    guard shortfall.kind.isLoss else { return }
-    if let index = listed.lastIndex(where: { !$0.kind.isLoss }) { return listed[index] = shortfall }
+    guard shortfall.isLoss else { return }
+    if let index = listed.lastIndex(where: { !$0.isLoss }) { return listed[index] = shortfall }
     unlisted = UInt32(clamping: Int(unlisted) + 1)
   }
 

@@ -23,6 +23,7 @@ package struct CopyRules {
   private let theirs: CopySummary
   /// Nil if the topic does not exist.
   private let own: CopySummary?
+  private let peer: String
   private let record: CopyRecord
   private let earlier: Shortfall?
   /// Whether the other region is the active one.
@@ -34,11 +35,28 @@ package struct CopyRules {
   package var ownHistory: [TopicTally.Origin: Position] = [:]
 
   package init(_ own: CopySummary?, against theirs: CopySummary, of peer: String, _ record: CopyRecord) {
-    (self.theirs, self.own, self.record) = (theirs, own, record)
+    (self.theirs, self.own, self.peer, self.record) = (theirs, own, peer, record)
     earlier = record.shortfalls[peer]?.listed.first { $0.topic == theirs.topic }
   }
 
   package func loss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
+    let found: Shortfall? = anyLoss(presence)
+    guard found?.kind == .deleted, mayHaveReturned else { return found }
+    var returned = Shortfall(.deleted, in: theirs.topic)
+    returned.restoredRegion = peer
+    return returned
+  }
+
+  /// Whether the other region may have the topic only because it was restored to before a deletion in all regions. What
+  /// the active region has is in use, so a standby needs it anyway.
+  private var mayHaveReturned: Bool {
+    guard let restoredAtMs = theirs.restoredAtMs, !isStandby, earlier?.isLoss != true,
+      !record.hasCancelledRefill(of: theirs.topic)
+    else { return false }
+    return (theirs.received?.storedAtMs ?? Int64.min) < restoredAtMs
+  }
+
+  private func anyLoss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
     let lasting: Shortfall? = lastingLoss(presence)
     // Accepting one loss must not hide the next.
     guard lasting == nil || earlier?.isAccepted == true, isBehind else { return lasting }

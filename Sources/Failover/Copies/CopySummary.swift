@@ -52,6 +52,8 @@ package struct CopySummary: Codable, Sendable {
   package var formerOrigins: [TopicTally.Origin]?
   /// Whether a stream has found the topic in the other region.
   package var knowsCopy: Bool = false
+  /// When this region noticed that it was restored, if it has begun no ledger of the topic since.
+  package var restoredAtMs: Int64?
   package var keys: FailoverFacts.Keys?
   /// The age and the size at which its policies discard a backlog.
   package var expiryMs: Int64?

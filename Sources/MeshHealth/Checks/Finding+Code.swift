@@ -6,7 +6,7 @@ extension Finding {
     case certificate, certificateRenewal, gap, loss, relayedLoss, blockedRelay, quorumState, backlogLimit
     case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift, missingClients
     case epochs, stalledConsumer, stuckProducer, autoFailover, lagTarget, bottleneck, diskSpace
-    case abandonedTransaction, refusedReplicator, backup
+    case abandonedTransaction, refusedReplicator, missingTopic, backup
     /// From an old report. The certificate may have been renewed since, so it is part of no verdict.
     case lastKnownCertificate
     /// A rebuilt region does not admit clients yet.

@@ -18,7 +18,7 @@ extension [Finding] {
       .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
       .autoFailover, .lagTarget, .abandonedTransaction, .refusedReplicator, .backup, .messageIDs, .doubt, .discards,
-      .order, .sharedAddress, .outage)
+      .order, .sharedAddress, .outage, .missingTopic)
   }
 
   /// The verdict of each link, by ``MeshLag/Link/subject``.
@@ -28,7 +28,7 @@ extension [Finding] {
 
   func headline(of code: Finding.Code) -> String? { with(code).compactMap(\.headline).first }
 
-  var stalledTopics: [Finding] { with(.abandonedTransaction, .refusedReplicator) }
+  var stalledTopics: [Finding] { with(.abandonedTransaction, .refusedReplicator, .missingTopic) }
 
   var copies: [Finding] { with(.doubt, .discards, .order).worstFirst }
 

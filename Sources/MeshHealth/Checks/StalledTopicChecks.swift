@@ -1,10 +1,30 @@
+import Catalog
 import Statistics
 
 /// Finds the topics whose consumers get no new messages although no link lags.
 struct StalledTopicChecks {
   let lag: MeshLag
 
-  var findings: [Finding] { lag.abandonedTransactions.map(finding) + lag.refusedReplicators.map(finding) }
+  var findings: [Finding] {
+    let held: [Finding] = lag.abandonedTransactions.map(finding) + lag.refusedReplicators.map(finding)
+    return held + lag.missingTopics.map(finding)
+  }
+
+  private func finding(_ missing: MissingTopic) -> Finding {
+    let name: String = ShellWord.quoted(missing.topic.partitionedTopic.description)
+    var command: String = "create \(name)"
+    if let partition = missing.topic.partition {
+      let verb: String = missing.hasPartitions ? "update" : "create"
+      command = "\(verb)-partitioned-topic \(name) --partitions \(min(partition, Int.max - 1) + 1)"
+    }
+    return Finding(
+      .missingTopic, .warning, of: .init(region: missing.region, namespace: missing.topic.namespace.description),
+      "clients keep asking for \(missing.topic), which does not exist in \(missing.region)",
+      remedy:
+        "If it was created just before the failover, run `meridian topics \(command) --context \(missing.region)`. "
+        + "Otherwise, stop those clients.",
+      headline: "clients wait for a topic that \(missing.region) lacks")
+  }
 
   private func finding(_ held: AbandonedTransaction) -> Finding {
     Finding(

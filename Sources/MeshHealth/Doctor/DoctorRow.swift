@@ -77,6 +77,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .sharedAddress: "client address"
     case .epochs: "failover epochs"
     case .autoFailover: "automatic failover"
+    case .missingTopic: "missing topic"
     case .stuckProducer: "stuck producer"
     case .stalledConsumer: "stalled consumer"
     case .cursor: "replication cursor"

@@ -8,6 +8,10 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let count: Int
     let examples: [TopicName]
     var formerRegions: [String]?
+    /// As in ``Shortfall``.
+    var restoredRegion: String?
+
+    var isLoss: Bool { kind.isLoss && restoredRegion == nil }
   }
 
   private static let mostExamples: Int = 5
@@ -31,14 +35,22 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     (self.namespace, self.region, self.isActive) = (namespace, region, isActive)
     (isInDoubt, isRestored, awaits) = (record.isInDoubt, record.isRestored, record.awaits)
     unlisted = record.shortfalls.values.map(\.openUnlisted).max() ?? 0
-    groups = Shortfall.Kind.allCases.compactMap { kind in
-      let topics: [TopicName] = Set(open.filter { $0.kind == kind }.map(\.topic)).sorted()
-      let former: [String] = Set(open.filter { $0.kind == kind }.compactMap(\.formerRegion)).sorted()
-      guard !topics.isEmpty else { return nil }
-      return Group(
-        kind: kind, count: topics.count, examples: Array(topics.prefix(Self.mostExamples)),
-        formerRegions: former.isEmpty ? nil : former)
+    var found: [Group] = Shortfall.Kind.allCases.compactMap { kind in
+      Self.group(open.filter { $0.kind == kind && $0.restoredRegion == nil })
     }
+    for restored in Set(open.compactMap(\.restoredRegion)).sorted() {
+      if let group = Self.group(open.filter { $0.restoredRegion == restored }) { found.append(group) }
+    }
+    groups = found
+  }
+
+  private static func group(_ alike: [Shortfall]) -> Group? {
+    guard let first = alike.first else { return nil }
+    let topics: [TopicName] = Set(alike.map(\.topic)).sorted()
+    let former: [String] = Set(alike.compactMap(\.formerRegion)).sorted()
+    return Group(
+      kind: first.kind, count: topics.count, examples: Array(topics.prefix(mostExamples)),
+      formerRegions: former.isEmpty ? nil : former, restoredRegion: first.restoredRegion)
   }
 
   private init(refused namespace: NamespaceName, in region: String, from source: String) {
@@ -63,7 +75,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
       ]
     }
     let listed: [Finding] = groups.map(finding)
-    guard isInDoubt, !groups.contains(where: \.kind.isLoss) else { return listed }
+    guard isInDoubt, !groups.contains(where: \.isLoss) else { return listed }
     guard !awaits.isEmpty else {
       return [
         finding(
@@ -89,7 +101,18 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let more: String = group.count > group.examples.count ? " and \(group.count - group.examples.count) more" : ""
     let topics: String =
       group.examples.map(\.description).joined(separator: ", ") + more
-      + (group.kind.isLoss && unlisted > 0 ? ", with \(unlisted) further topics not listed" : "")
+      + (group.isLoss && unlisted > 0 ? ", with \(unlisted) further topics not listed" : "")
+    if let restored = group.restoredRegion, let first = group.examples.first {
+      let verb: String = first.partition == nil ? "delete" : "delete-partitioned-topic"
+      let name: String = ShellWord.quoted(first.partitionedTopic.description)
+      let delete: String = "meridian topics \(verb) \(name) --force --context \(ShellWord.quoted(restored))"
+      return Finding(
+        .discards, .warning, of: .init(region: region, to: region, namespace: "\(namespace)"),
+        "\(restored) was restored from an older copy, and has \(topics), which may have been deleted since: \(region) has no copy",
+        remedy: "If it was deleted, run `\(delete)`, and repeat that for any other topics. "
+          + "To keep it, run `meridian replication refill \(namespace) --region \(region)`.",
+        headline: "deleted topics of \(namespace) may have returned in \(restored)")
+    }
     let replace: String = RepairCommand.replacing(group.examples.map(\.description), in: region)
     let lost: String = (group.formerRegions ?? []).map { " --lost \(ShellWord.quoted($0))" }.joined()
     return switch group.kind {

@@ -33,6 +33,7 @@ public struct LagDocument: Encodable, Sendable {
   let missingClients: [ClientArrival]?
   let abandonedTransactions: [AbandonedTransaction]?
   let refusedReplicators: [ReplicatorRefusal]?
+  let missingTopics: [MissingTopic]?
   let backups: [BackupHealth]?
   let subscriptions: MeshSubscriptions?
 
@@ -57,6 +58,7 @@ public struct LagDocument: Encodable, Sendable {
     missingClients = lag.missingClients.isEmpty ? nil : lag.missingClients
     abandonedTransactions = lag.abandonedTransactions.isEmpty ? nil : lag.abandonedTransactions
     refusedReplicators = lag.refusedReplicators.isEmpty ? nil : lag.refusedReplicators
+    missingTopics = lag.missingTopics.isEmpty ? nil : lag.missingTopics
     backups = lag.backups.isEmpty ? nil : lag.backups
     subscriptions = lag.subscriptions
   }

@@ -124,6 +124,7 @@ public struct MeshLag: Sendable, Equatable {
   var missingClients: [ClientArrival] = []
   var abandonedTransactions: [AbandonedTransaction] = []
   var refusedReplicators: [ReplicatorRefusal] = []
+  var missingTopics: [MissingTopic] = []
   var backups: [BackupHealth] = []
   /// By namespace, for those that have one.
   var activeRegions: [String: String] = [:]
@@ -168,6 +169,7 @@ public struct MeshLag: Sendable, Equatable {
       }
       copy.missingClients = missingClients.filter { $0.region == link.to }
       copy.abandonedTransactions = abandonedTransactions.filter { $0.region == link.to }
+      copy.missingTopics = missingTopics.filter { $0.region == link.to }
       // A Pulsar cluster reports no link of its own.
       copy.refusedReplicators = refusedReplicators.filter { Set([$0.from, $0.to]) == [link.from, link.to] }
       copy.autoFailover = autoFailover.filter { $0.voters.contains(link.from) && $0.voters.contains(link.to) }
@@ -196,6 +198,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.missingClients.removeAll { $0.namespace.description != namespace }
       copy.abandonedTransactions.removeAll { $0.namespace != namespace }
       copy.refusedReplicators.removeAll { $0.namespace != namespace }
+      copy.missingTopics.removeAll { $0.topic.namespace.description != namespace }
       copy.backups.removeAll { $0.report.namespace != namespace }
       copy.notices.removeAll { $0.namespace != namespace }
       let sources = Set(copy.relevantLinks.map(\.from) + copy.backups.map(\.region))

@@ -185,6 +185,7 @@ package struct MeshView: Sendable {
     lag.missingClients = currentStatuses.flatMap { $0.missingClients ?? [] }
     lag.abandonedTransactions = currentStatuses.flatMap { $0.abandonedTransactions ?? [] }
     lag.refusedReplicators = currentStatuses.flatMap { $0.refusedReplicators ?? [] }
+    lag.missingTopics = currentStatuses.flatMap { $0.missingTopics ?? [] }
     lag.backups = BackupHealth.all(in: members)
     lag.quorums = RegionQuorum.all(in: members)
     if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }

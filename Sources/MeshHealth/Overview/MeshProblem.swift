@@ -25,7 +25,7 @@ struct MeshProblem: Encodable {
     case .canary where finding.severity > .notice: "The canary of \(finding.subject.link) is \(finding.text)."
     case .loss, .relayedLoss, .blockedRelay, .gap, .missingClients: finding.sentences
     case .quorumState where finding.headline != nil: "QUORUM: \(finding.sentences)"
-    case .abandonedTransaction, .refusedReplicator: "STALLED: \(finding.sentences)"
+    case .abandonedTransaction, .refusedReplicator, .missingTopic: "STALLED: \(finding.sentences)"
     case .backup where finding.severity > .notice: "BACKUP: \(finding.sentences)"
     case .doubt, .discards, .order: "COPY: \(finding.sentences)"
     case .messageIDs: "MESSAGE IDS: \(finding.sentences)"

@@ -47,6 +47,7 @@ struct TenantView {
     lag.missingClients = all.missingClients.filter { shows($0.namespace.description) }
     lag.abandonedTransactions = all.abandonedTransactions.filter { shows($0.namespace) }
     lag.refusedReplicators = all.refusedReplicators.filter { shows($0.namespace) }
+    lag.missingTopics = all.missingTopics.filter { shows($0.topic.namespace.description) }
     lag.quorums = all.quorums.filter { shows($0.quorum.namespace) }
     lag.closedRegions = all.closedRegions
     if all.protected.isSuperset(of: all.replicatedNamespaces.filter(shows)) {

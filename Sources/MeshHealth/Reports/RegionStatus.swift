@@ -30,6 +30,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var stuckProducers: [StuckProducer]?
   package var abandonedTransactions: [AbandonedTransaction]?
   package var refusedReplicators: [ReplicatorRefusal]?
+  package var missingTopics: [MissingTopic]?
   /// True while a rebuilt region is closed to clients.
   package var isClosed: Bool?
   /// Some of the namespaces that have an unfinished restore. Nil if there are none.
@@ -71,6 +72,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     names += report.links.flatMap { $0.gapsByNamespace ?? [] }.compactMap(\.namespace)
     names += restoring ?? []
     regions += (copies ?? []).map(\.region)
+    regions += (missingTopics ?? []).map(\.region)
     regions += (missingClients ?? []).map(\.region) + namespaces.compactMap(\.active?.region)
     for vote in votes ?? [] {
       regions += vote.policy.voters + [vote.activeRegion]
@@ -161,6 +163,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     stuckProducers = stuckProducers.map { Array($0.prefix(limit)) }
     abandonedTransactions = abandonedTransactions.map { Array($0.prefix(limit)) }
     refusedReplicators = refusedReplicators.map { Array($0.prefix(limit)) }
+    missingTopics = missingTopics.map { Array($0.prefix(limit)) }
     for index in origins.indices { origins[index].keepNewestMarks(limit) }
     for index in contacts.indices {
       // The oldest times are kept, so that their minimum stays true.

@@ -102,14 +102,16 @@ package struct ReportBook: Sendable {
   }
 
   /// Notes the regions that namespaces replicate to and the clusters that exist. A region that an operator has removed from
-  /// either is forgotten once it is silent; any other silent region may have failed, and is kept.
+  /// either is forgotten once it is silent; any other silent region may have failed, and is kept. One that has left is
+  /// forgotten at once, or its last report would be relayed to regions that do not know of the removal.
   package mutating func configure(destinations: Set<String>, clusters: Set<String>, now: Time) {
     for name in configured.destinations.subtracting(destinations).union(configured.clusters.subtracting(clusters)) {
       removedAtMs[name] = now.monotonicMs
     }
     configured = (destinations, clusters)
     removedAtMs = removedAtMs.filter { now.monotonicMs - $0.value < Self.removalMs && !destinations.contains($0.key) }
-    for name in removedAtMs.keys where status(of: name, now: now)?.isFresh == false {
+    for name in removedAtMs.keys {
+      guard let last = status(of: name, now: now), !last.isFresh || hasLeft(name) else { continue }
       (entries[name], savedAtMs[name]) = (nil, nil)
       unsaved.insert(name)
     }
@@ -152,8 +154,11 @@ package struct ReportBook: Sendable {
 
   /// Other regions keep relaying a region that was removed here; that must not bring it back.
   private func isWanted(_ report: RelayedStatus) -> Bool {
-    report.isFresh || entries[report.status.region] != nil || configured.destinations.contains(report.status.region)
+    let name: String = report.status.region
+    return !hasLeft(name) && (report.isFresh || entries[name] != nil || configured.destinations.contains(name))
   }
+
+  private func hasLeft(_ name: String) -> Bool { removedAtMs[name] != nil && !configured.clusters.contains(name) }
 
   @discardableResult
   private mutating func merge(_ report: RelayedStatus, now: Time) -> Bool {

@@ -234,6 +234,7 @@ package final class MeshReporter: MeshReporting {
     status.stuckProducers = StuckProducer.first(of: surveys.flatMap { $0.stuckProducers ?? [] })
     status.abandonedTransactions = AbandonedTransaction.listed(surveys.flatMap { $0.abandonedTransactions ?? [] })
     status.refusedReplicators = ReplicatorRefusal.listed(surveys.flatMap { $0.refusedReplicators ?? [] })
+    status.missingTopics = MissingTopic.listed(surveys.flatMap { $0.missingTopics ?? [] })
     status.addSafeguards(of: surveys)
     status.votes = votes
     status.load = RegionLoad(uniting: ([own] + parts).compactMap(\.load))
@@ -254,7 +255,8 @@ package final class MeshReporter: MeshReporting {
   }
 
   private func contents() -> ReportBook.Contents {
-    let (destinations, clusters) = (namespaces.destinations, Set(broker.policies.clusters()))
+    let destinations: Set<String> = namespaces.destinations
+    let clusters: Set<String> = Set(broker.policies.clusters() + broker.policies.witnesses())
     return book.withLockedValue { book in
       book.configure(destinations: destinations, clusters: clusters, now: .now)
       return book.contents(now: .now)

@@ -29,6 +29,7 @@ final class TopicSurvey: Sendable {
     var stuckProducers: [StuckProducer]?
     var abandonedTransactions: [AbandonedTransaction]?
     var refusedReplicators: [ReplicatorRefusal]?
+    var missingTopics: [MissingTopic]?
     var clients: [String: ClientCount]?
   }
 
@@ -122,6 +123,7 @@ final class TopicSurvey: Sendable {
       $0.abandoned(among: loaded.notable.flatMap(\.inheritedTransactions), now: start)
     }
     result.refusedReplicators = broker.replicatorRefusals.current(in: broker.policies.localCluster)
+    result.missingTopics = broker.topics.missingTopics()
     result.blockedRelays = BlockedRelay.uniting(
       loaded.notable.flatMap { topic in
         topic.relays.compactMap { BlockedRelay($0, of: topic.name, in: broker.policies.localCluster) }

@@ -98,6 +98,11 @@ package struct AuditedCopy: Sendable {
     }
   }
 
+  package mutating func noteRestore(atMs: Int64?) {
+    guard let atMs, let last = log.lastEntry, let begunMs = log.storedAfterMs(last), begunMs < atMs else { return }
+    summary.restoredAtMs = atMs
+  }
+
   package var watermarks: [TopicTally.Origin: Position] {
     Dictionary(origins.persisted.map { (.init($0), Position(ledgerID: $1.ledgerID, entryID: $1.entryID)) }) { $1 }
   }

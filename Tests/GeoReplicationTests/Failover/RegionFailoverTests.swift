@@ -78,9 +78,14 @@ import Transport
       try await failOver(to: pair.eu)
       #expect(await refusal(of: partition, in: pair.eu) == .notReady)
       #expect(await refusal(of: partition, in: pair.eu, creates: false) == .topicNotFound)
+      await eventually {
+        _ = await refusal(of: partition, in: pair.eu)
+        return pair.eu.broker.topics.missingTopics()?.map(\.topic) == [partition]
+      }
       #expect(try await pair.eu.broker.resolver.partitionedMetadata(of: topic) == nil)
       try await cut(pair, false)
       try await TestProducer("moved", to: partition, in: pair.eu).send(1, within: .seconds(120))
+      #expect(pair.eu.broker.topics.missingTopics() == nil)
       await eventually { try await pair.eu.stored(partition).count == 2 }
     }
   }

@@ -83,6 +83,20 @@ import Testing
     #expect(book.isEmpty)
   }
 
+  @Test func aRegionThatHasJustLeftIsNotRelayed() {
+    var book = ReportBook(region: "eu")
+    book.configure(destinations: ["us"], clusters: ["us"], now: time(0))
+    hear(Fixture.status("us"), atMs: 0, &book)
+    book.configure(destinations: [], clusters: ["us"], now: time(100))
+    #expect(ages(book, atMs: 100) == ["us": 100], "it may still send to this region")
+    book.configure(destinations: [], clusters: [], now: time(200))
+    hear(Fixture.status("us"), from: "ap", ageMs: 300, atMs: 300, &book)
+    #expect(book.isEmpty)
+    book.configure(destinations: [], clusters: ["us"], now: time(400))
+    hear(Fixture.status("us"), from: "ap", atMs: 400, &book)
+    #expect(ages(book, atMs: 400) == ["us": 0], "it has joined again")
+  }
+
   @Test func largeReportsAreTruncatedAndTakeTurns() throws {
     func large(_ name: String) -> RelayedStatus {
       var status = Fixture.status(name, to: ["eu"])
