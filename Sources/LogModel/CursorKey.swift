@@ -30,6 +30,11 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case subscribedAtMs = "meridian.subscribed.atMs"
   case subscribedAfterLedger = "meridian.subscribed.ledger"
   case subscribedAfterEntry = "meridian.subscribed.entry"
+  /// When the cursor was last reset while the topic had a backup. It grows with every reset.
+  case resetAtMs = "meridian.reset.atMs"
+  /// The lowest mark-delete position of the resets that the backup has not saved.
+  case resetAfterLedger = "meridian.reset.ledger"
+  case resetAfterEntry = "meridian.reset.entry"
 
   // MARK: The backup's cursor
 

@@ -260,4 +260,21 @@ struct TopicCursorTests {
     #expect(try await a === b)
     try await log.close()
   }
+
+  @Test func aBackupLearnsTheLowestOfSeveralResets() async throws {
+    let log = try await TopicLog.fake(FakeLedgers(), MemoryMetadata())
+    let cursor = try await log.openCursor("s", initial: .earliest)
+    for text in ["a", "b", "c"] { _ = try await log.append(text) }
+    try await log.saveBackupMark(true)
+    try await log.on {
+      cursor.rewind(to: Position(ledgerID: log.lastConfirmed.ledgerID, entryID: 1))
+      let (lowest, firstMs): (Position, Int64?) = (cursor.markDelete, cursor.properties[.resetAtMs])
+      cursor.rewind(to: log.lastConfirmed)
+      let noted: Position? = cursor.properties[.resetAfterLedger, .resetAfterEntry]
+      let isLater: Bool = cursor.properties[.resetAtMs] ?? 0 > firstMs ?? .max
+      #expect(noted == lowest)
+      #expect(cursor.markDelete > lowest && isLater)
+    }
+    try await log.close()
+  }
 }

@@ -64,7 +64,10 @@ final class CapturePass: Sendable {
       guard let step = steps[name], step.from != step.to, topics.owns(name) else { return }
       await broker.logger.attempt("advance the backup cursor of \(name)", level: .debug) {
         guard let topic: Topic = try await load(name) else { return }
-        await topic.eventLoop.perform { topic.backup.update { if $0 == step.from { $0 = step.to } } }
+        await topic.eventLoop.perform {
+          topic.backup.update { if $0 == step.from { $0 = step.to } }
+          for saved in step.reset { topic.backup.forgetResets(of: saved.name, throughMs: saved.properties[.resetAtMs]) }
+        }
       }
     }
   }

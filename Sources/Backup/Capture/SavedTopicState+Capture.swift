@@ -34,7 +34,8 @@ extension SavedSubscription {
     createdAfter = cursor.properties[.subscribedAfterLedger, .subscribedAfterEntry]
     acknowledged = list.ranges.map { Span(first: $0.lowerBound, last: $0.upperBound) }
     batches = list.batches.map { Batch(position: $0.position, remaining: $0.remaining) }
-    for key in BackupStanding.subscriptionKeys { properties[key] = cursor.properties[key] }
+    let resetKeys: [CursorKey] = [.resetAtMs, .resetAfterLedger, .resetAfterEntry]
+    for key in BackupStanding.subscriptionKeys + resetKeys { properties[key] = cursor.properties[key] }
     attachment = cursor.attachment.map { SavedBytes($0) }
   }
 }

@@ -20,6 +20,8 @@ final class TopicCapture: @unchecked Sendable {
   struct Step: Sendable {
     var from: BackupProgress
     var to: BackupProgress
+    /// The saved subscriptions that have the position of a reset.
+    var reset: [SavedSubscription] = []
   }
 
   struct Outcome: Sendable {
@@ -74,6 +76,7 @@ final class TopicCapture: @unchecked Sendable {
     try await packs.add { $0.add(state) }
     (step.to.position, step.to.state, step.to.schemas) = (copied.through, digest, Self.digest(of: schemas))
     step.to.interruption = nil
+    step.reset = state.subscriptions.filter { $0.properties[.resetAfterLedger] != nil }
     if isWhole { (step.to.base, step.to.copy) = (order.base, nil) }
     return outcome
   }

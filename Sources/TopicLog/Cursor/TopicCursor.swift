@@ -242,6 +242,7 @@ public final class TopicCursor: @unchecked Sendable {
     try await log.eventLoop.run {
       try log.requireOpen()
       state.reset(to: position, in: log.chain)
+      noteReset()
       readPosition = .earliest
       log.trimmer.reviewDelay()
       try await saveIfDurable()
@@ -252,9 +253,21 @@ public final class TopicCursor: @unchecked Sendable {
   public func rewind(to position: Position) {
     log.eventLoop.assertInEventLoop()
     state.reset(to: position, in: log.chain)
+    noteReset()
     readPosition = .earliest
     log.trimmer.reviewDelay()
     saveSoon()
+  }
+
+  /// The backup's next round may find everything acknowledged again.
+  private func noteReset() {
+    guard isDurable, log.hasBackupMark else { return }
+    var noted: [String: Int64] = state.properties
+    let earlierMs: Int64 = max(noted[.resetAtMs] ?? 0, noted[.subscribedAtMs] ?? 0)
+    let unsaved: Position = noted[.resetAfterLedger, .resetAfterEntry] ?? .latest
+    noted[.resetAtMs] = max(WallClock.nowMs(), earlierMs &+ 1)
+    noted[.resetAfterLedger, .resetAfterEntry] = min(unsaved, state.markDelete)
+    state.setProperties(noted)
   }
 
   /// Cancels a truncation that protection has delayed, unless this is a reader's cursor. ``flush()`` makes that durable.

@@ -51,6 +51,7 @@ package struct BackupStanding: Hashable, Sendable {
       add(bytes: Array(name.utf8))
       add(bytes: cursor.attachment ?? [])
       for key in subscriptionKeys + [.subscribedAtMs] { add(cursor.properties[key]) }
+      if let resetAtMs: Int64 = cursor.properties[.resetAtMs] { add(resetAtMs) }
       let list: AcknowledgementList = cursor.acknowledgements
       add(list.markDelete)
       for range in list.ranges {

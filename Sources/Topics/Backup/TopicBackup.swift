@@ -85,6 +85,14 @@ package struct TopicBackup: Sendable {
       inView.map { Position(ledgerID: $0.ledgerID, entryID: max(0, $0.entryID) - 1) } ?? new.markDelete
   }
 
+  /// A recorded round has the subscription's resets up to that time.
+  package func forgetResets(of subscription: String, throughMs: Int64?) {
+    guard let saved: TopicCursor = topic.log.cursors[subscription], saved.properties[.resetAtMs] == throughMs else {
+      return
+    }
+    saved.properties[.resetAfterLedger, .resetAfterEntry] = nil
+  }
+
   // MARK: Transactions
 
   /// The last entry before any message, intent or marker of an undecided transaction, and the first such transaction.

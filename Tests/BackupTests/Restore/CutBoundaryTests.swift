@@ -74,4 +74,27 @@ import Testing
     let expected: [Range<Int64>] = isLater ? [0..<4] : [0..<1]
     #expect(try await series.restore(at: 20_000).subscriptions["t"]?.first?.acknowledged == expected)
   }
+
+  /// The next round finds everything acknowledged again. A creation follows a deletion under the same name.
+  @Test(arguments: [false, true], [20_000, 32_000, 40_000] as [Int64])
+  func aResetCountsEvenIfTheSubscriptionHasCaughtUp(isCreation: Bool, timeMs: Int64) async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    for index in 0..<7 { log.add("\(index)", at: 500) }
+    var cursor = SavedSubscription(name: "s", markDelete: ScriptedLog.position(3))
+    cursor.acknowledged = [.init(first: ScriptedLog.position(5), last: ScriptedLog.position(5))]
+    series.save(&log, at: 1000) { $0.subscriptions = [cursor] }
+    try await series.endRound(at: 1000)
+    cursor = SavedSubscription(name: "s", markDelete: ScriptedLog.position(6))
+    if isCreation {
+      (cursor.createdAtMs, cursor.createdAfter) = (15_000, ScriptedLog.position(1))
+    } else {
+      cursor.properties[.resetAtMs] = 15_000
+      cursor.properties[.resetAfterLedger, .resetAfterEntry] = ScriptedLog.position(1)
+    }
+    series.save(&log, at: 30_000) { $0.subscriptions = [cursor] }
+    try await series.endRound(at: 30_000)
+    try await series.endRound(at: 60_000)
+    let expected: [Range<Int64>] = timeMs == 40_000 ? [0..<7] : [0..<2]
+    #expect(try await series.restore(at: timeMs).subscriptions["t"]?.first?.acknowledged == expected)
+  }
 }

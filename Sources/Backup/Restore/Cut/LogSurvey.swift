@@ -33,6 +33,8 @@ struct LogSurvey: Sendable {
   private var current: Snapshot?
   private var next: Snapshot?
   private var laterSubscriptions: [Name: SavedSubscription] = [:]
+  /// Those that may have preceded the time, by subscription and by their own time.
+  private var resets: [Name: [Int64: CursorReset]] = [:]
   private var trimmedWithoutView: Position = .earliest
   private var withdrawals: Set<SavedTopicState.Withdrawal> = []
   private var reached: Position = .earliest
@@ -55,6 +57,11 @@ struct LogSurvey: Sendable {
     firstManifest = min(firstManifest ?? .max, place.manifest)
     withdrawals.formUnion(state.withdrawn)
     if let saved = state.schemas { schemas.add(saved, of: place.manifest, isEarlier: isEarlier) }
+    for saved in state.subscriptions where isEarlier || !place.isFuture && saved.createdAtMs ?? .min <= atMs {
+      for reset in CursorReset.all(of: saved, in: state) where resets[Name(saved.name)]?[reset.atMs] == nil {
+        resets[Name(saved.name), default: [:]][reset.atMs] = reset
+      }
+    }
     guard isEarlier else {
       next = next ?? snapshot
       for saved in state.subscriptions where laterSubscriptions[Name(saved.name)] == nil {
@@ -113,7 +120,7 @@ struct LogSurvey: Sendable {
     var cursors: [Name: CursorCut] = laterSubscriptions.mapValues {
       CursorCut(new: $0, viewThrough: viewThrough, exists: $0.createdAtMs ?? .min <= atMs)
     }
-    guard let current: SavedTopicState = current?.state else { return cursors }
+    guard let current: SavedTopicState = current?.state else { return applyingResets(to: cursors) }
     let older: [Name: SavedSubscription] = Dictionary(
       (settled?.state.subscriptions ?? []).map { (Name($0.name), $0) }, uniquingKeysWith: { $1 })
     for saved in current.subscriptions {
@@ -127,7 +134,8 @@ struct LogSurvey: Sendable {
       let isRewound: Bool = saved.acknowledgedThrough < old.acknowledgedThrough
       cursors[name] = isRewound ? CursorCut(saved, atMs: current.atMs) : CursorCut(old, atMs: settled.state.atMs)
     }
-    // A reset that the next state shows may have preceded the time, unless a round in between has covered it.
+    cursors = applyingResets(to: cursors)
+    // An earlier release's reset shows only in the position. It may have preceded the time, unless a round in between has covered it.
     guard let next, !next.place.isFuture else { return cursors }
     for saved in next.state.subscriptions where saved.createdAtMs ?? .min <= atMs {
       let name = Name(saved.name)
@@ -136,6 +144,12 @@ struct LogSurvey: Sendable {
       (rewound.acknowledged, rewound.batches, rewound.attachment) = ([], [], cursor.saved.attachment)
       cursors[name] = CursorCut(rewound, atMs: next.state.atMs)
     }
+    return cursors
+  }
+
+  private func applyingResets(to saved: [Name: CursorCut]) -> [Name: CursorCut] {
+    var cursors: [Name: CursorCut] = saved
+    for (name, known) in resets { cursors[name]?.rewind(by: Array(known.values)) }
     return cursors
   }
 }
