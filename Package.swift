@@ -204,7 +204,8 @@ let targets: [Target] = [
   floor(
     "Admin",
     [
-      "Access", "AdminAPI", "AdminClient", "Backup", "Bookie", "Broker", "Catalog", "Compression", "Console",
+      "Access", "AdminAPI", "AdminClient", "Backup", "Bookie", "Broker", "Catalog", "Compaction", "Compression",
+      "Console",
       "Credentials",
       "Election", "Failover", "FailoverService", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "Members",
       "MeshHealth", "MeshOperations", "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas",

@@ -54,4 +54,13 @@ struct AdoptionTests {
     }
     try await log.close()
   }
+
+  @Test("do not move the start of the log back when they are trimmed")
+  func trimmedAfterLaterOnes() {
+    let start = Position(ledgerID: 9, entryID: 3)
+    var chain = LedgerChain(
+      segments: [LedgerChain.Segment(ledgerID: 5, entries: 2, createdAtMs: 1)], trimmedThrough: start)
+    chain.trim([5])
+    #expect(chain.trimmedThrough == start && chain.totalEntries == 0)
+  }
 }

@@ -1,5 +1,6 @@
 import Catalog
 import Bytes
+import Compaction
 import EventLoops
 import Ledgers
 import MetadataStore
@@ -65,7 +66,11 @@ struct OrphanAdoption: Sendable {
     guard !chosen.isEmpty || !survey.correctedTopics.isEmpty else {
       throw AdminFailure(404, "No orphaned ledgers found for \(source)")
     }
-    if !allowsLoss, let refusal: String = survey.refusal { throw AdminFailure(409, refusal) }
+    if !allowsLoss {
+      let forView: String? = try await viewRefusal(chosen, of: source)
+      let refusals: [String] = [survey.refusal, forView].compactMap { $0 }
+      guard refusals.isEmpty else { throw AdminFailure(409, refusals.joined(separator: ". ")) }
+    }
     var parts: [Part] = []
     for found in chosen { parts.append(try await settle(found)) }
     parts = try await withoutRepetition(parts)
@@ -133,6 +138,18 @@ struct OrphanAdoption: Sendable {
     }
   }
 
+  /// The next load compacts the log again from the first adopted ledger, which needs all later entries.
+  private func viewRefusal(_ chosen: [OrphanSearch.Found], of source: TopicName) async throws -> String? {
+    guard let first: LedgerID = chosen.first?.report.ledgerId,
+      let log: StoredLog = try await StoredLog.read(name: topic.storagePath, metadata: operations.metadata),
+      log.cursors[CompactionCursor.name] != nil, log.trimmedThrough.ledgerID >= first
+    else { return nil }
+    return
+      "\(topic) is compacted and has deleted messages that followed ledger \(first), so it is unknown which of the ledger's keys "
+      + "were deleted since. Adopt it into a different topic, and publish the values that you need again: meridian ledgers adopt "
+      + "NAME --of \(source). With --allow-loss, it is attached, but the compacted view lacks its values and deletions"
+  }
+
   /// Finds out where the ledger ends, and that all before is there.
   private func settle(_ found: OrphanSearch.Found) async throws -> Part {
     let id = found.report.ledgerId
@@ -193,8 +210,10 @@ struct OrphanAdoption: Sendable {
     if let orphan = parts.first(where: { $0.id == id })?.found.orphan { return try await header(0, orphan) }
     do {
       return try await operations.read(id, from: 0, through: 0).first.flatMap { try? EntryHeader.parse($0.payload) }
-    } catch LedgerError.noSuchEntry, LedgerError.noSuchLedger {
+    } catch LedgerError.noSuchEntry {
       return nil
+    } catch LedgerError.noSuchLedger {
+      return try await offloaded(Position(ledgerID: id, entryID: 0)).flatMap { try? EntryHeader.parse($0.payload) }
     }
   }
 

@@ -95,7 +95,7 @@ enum OrphanVerbs {
     @Option(help: "Name of the subscription created to retain the adopted messages.") var subscription = "adopted"
     @Flag(
       help:
-        "Continue even if an unreadable ledger may have a transaction's commit. Such transactions are aborted and listed."
+        "Continue even if an unreadable ledger may have a transaction's commit. Such transactions are aborted and listed. Also continue if the topic's compacted view cannot get the adopted keys."
     )
     var allowLoss: Bool = false
     @Flag(help: "Run all checks without changing anything.") var dryRun = false

@@ -1,3 +1,4 @@
+import EventLoops
 import TopicLog
 
 /// The `__compaction` cursor. It keeps the log from being trimmed before it is compacted. Its properties describe the
@@ -16,6 +17,24 @@ package enum CompactionCursor {
 
   /// Whether the log has a view with entries. On the log's loop.
   package static func hasView(in log: TopicLog) -> Bool { log.cursors[name]?.properties[.viewLedger] != nil }
+
+  /// Has the log compacted again from `first`, where entries were inserted. Returns whether the cursor has changed. On the
+  /// log's loop, before the log has a ``TopicCompaction``.
+  package static func reopen(_ cursor: TopicCursor, of log: TopicLog, at first: Position, order: CompactionOrder)
+    -> Bool
+  {
+    // Otherwise the view has keys that the log lacks, and later tombstones may be gone.
+    guard log.trimmedThrough < first, var state = try? CompactionState(attachment: cursor.attachment) else {
+      return false
+    }
+    let before: Position = log.position(before: first) ?? log.trimmedThrough
+    guard state.reopen(after: before, order: order, nowMs: WallClock.nowMs()) else { return false }
+    cursor.requireLedger()
+    cursor.rewind(to: state.view.horizon.successor)
+    cursor.properties[.compactionUnfinished] = 1
+    cursor.stageMarkDelete(state.view.horizon, attachment: state.encoded)
+    return true
+  }
 
   /// Whether a topic that is not loaded must be loaded to be compacted.
   package static func isDue(in log: StoredLog, threshold: Int64) -> Bool {

@@ -19,7 +19,7 @@ package struct CompactedView: Equatable, Sendable {
     package var batchSize: Int32 = 0
   }
 
-  /// The view replaces the log up to and including this position.
+  /// The view replaces the log up to and including this position. Later entries in its segments do not count.
   package var horizon: Position = .earliest
   package var segments: [Segment] = []
   /// Nil if the view is empty.

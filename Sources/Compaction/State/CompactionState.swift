@@ -49,6 +49,18 @@ struct CompactionState: Equatable, Sendable {
     run = next
   }
 
+  /// Gives up what was compacted after `position`, and begins a run that compacts it again. Returns whether there was any.
+  ///
+  /// The log must have all later entries. They have every value and tombstone that removed something from the rest of the view.
+  mutating func reopen(after position: Position, order: CompactionOrder, nowMs: Int64) -> Bool {
+    let target: Position = max(view.horizon, run?.target ?? .earliest)
+    guard target > position else { return false }
+    view.horizon = min(view.horizon, position)
+    tombstones.waitingThrough = min(tombstones.waitingThrough, position)
+    run = Run(target: target, startedAtMs: nowMs, base: view, order: order, tombstonesExpireThrough: .earliest)
+    return true
+  }
+
   /// Records a pass's progress. The pass that reaches the target publishes the view and ends the run.
   mutating func advance(to draft: Draft, removedMessages: Int64, nowMs: Int64) {
     guard var next: Run = run else { return }

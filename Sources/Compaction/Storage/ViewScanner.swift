@@ -32,7 +32,13 @@ final class ViewScanner: @unchecked Sendable {
       let blocks: Int64 = view.segments[next.segment].blocks
       let (entries, count): (LogEntries, Int64) = try await read(next.block..<blocks, of: next.segment)
       next = next.block + count < blocks ? (next.segment, next.block + count) : (next.segment + 1, 0)
-      buffered = entries.part((entries.firstIndex { $0.position >= from } ?? entries.count)..<entries.count)
+      var end: Int = entries.count
+      if let last: LogEntry = entries.last, last.position > view.horizon {
+        end = entries.firstIndex { $0.position > view.horizon } ?? entries.count
+        next = (view.segments.count, 0)
+      }
+      let start: Int = entries.firstIndex { $0.position >= from } ?? end
+      buffered = entries.part(min(start, end)..<end)
     }
     var (count, bytes): (Int, Int) = (0, 0)
     while count < min(buffered.count, maxEntries), count == 0 || bytes + buffered.size(at: count) <= maxBytes {
@@ -50,7 +56,9 @@ final class ViewScanner: @unchecked Sendable {
     for segment in view.segments.indices {
       let block: Int64 = try await search(segment, isBefore)
       let entries: LogEntries = try await read(block..<block + 1, of: segment).entries
-      if let found: LogEntry = entries.first(where: { !isBefore($0) }) { return found.position }
+      if let found: LogEntry = entries.first(where: { !isBefore($0) }) {
+        return found.position <= view.horizon ? found.position : nil
+      }
     }
     return nil
   }

@@ -119,7 +119,8 @@ struct LedgerChain: Sendable {
   mutating func trim(_ ledgerIDs: [Int64]) {
     for id in ledgerIDs {
       guard let first = segments.first, first.ledgerID == id else { return }
-      if first.entries > 0 { trimmedThrough = first.lastPosition }
+      // An adopted ledger can precede trimmed ones.
+      if first.entries > 0 { trimmedThrough = max(trimmedThrough, first.lastPosition) }
       segments.removeFirst()
       records.remove(through: id)
     }

@@ -1,5 +1,6 @@
 import Access
 import Bytes
+import Compaction
 import EventLoops
 import PulsarWire
 import Subscriptions
@@ -58,11 +59,15 @@ struct LateAdoption: Sendable {
     total.localBytes &+= counters.localBytes
   }
 
-  /// Moves subscriptions and replicators back, durably. It may be repeated as long as the topic has not served since.
-  func rewindCursors(of log: TopicLog, local: OriginKey) async throws {
+  /// Moves subscriptions, replicators and compaction back, durably. It may be repeated as long as the topic has not served since.
+  func rewindCursors(of log: TopicLog, local: OriginKey, order: CompactionOrder) async throws {
     let changed: [TopicCursor] = await log.eventLoop.perform {
       let durable: [TopicCursor] = log.cursors.values.filter(\.isDurable).sorted { Name($0.name) < Name($1.name) }
-      return durable.filter { self.rewind($0, local: local) }
+      let first: Position = Position(ledgerID: self.firstLedger, entryID: 0)
+      return durable.filter { cursor in
+        cursor.name == CompactionCursor.name
+          ? CompactionCursor.reopen(cursor, of: log, at: first, order: order) : self.rewind(cursor, local: local)
+      }
     }
     for cursor in changed { try await cursor.flush() }
   }

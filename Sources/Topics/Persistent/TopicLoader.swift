@@ -156,7 +156,8 @@ package struct TopicLoader: Sendable {
     if adoption != nil { try await services.policies.markSeries(.restore, by: name) }
     if let late: LateAdoption = adoption?.late {
       try await late.rewindCursors(
-        of: log, local: OriginKey(region: configuration.clusterName, incarnation: configuration.incarnation))
+        of: log, local: OriginKey(region: configuration.clusterName, incarnation: configuration.incarnation),
+        order: configuration.compaction.order)
       late.count(in: &progress.counters)
     }
     if adoption?.found.isEmpty == false, progress.transactions == nil { progress.transactions = TransactionBuffer() }

@@ -1,4 +1,5 @@
 import Bytes
+import Catalog
 import EventLoops
 import Foundation
 import Ledgers
@@ -37,12 +38,15 @@ struct OrphanRoutesTests {
   private static let log = "demo/orders/persistent/created"
 
   /// The entry of one message, as a broker stores it.
-  private static func entry(_ index: Int64, names topic: String? = nil, in transaction: UInt64? = nil) throws
+  private static func entry(
+    _ index: Int64, names topic: String? = nil, in transaction: UInt64? = nil, from region: String? = nil
+  ) throws
     -> ByteBuffer
   {
     var entry = ByteBuffer()
     var broker = BrokerEntryMetadataView(brokerTimestampMs: 1_000 + index, index: index, topic: topic)
     broker.transaction = transaction.map { TransactionID(coordinator: 0, number: $0) }
+    broker.origin = region.map { OriginStamp(region: $0, incarnation: 1, ledgerID: 4, entryID: index) }
     broker.encode(into: &entry)
     var metadata = ProtoMessageMetadata()
     (metadata.producerName, metadata.sequenceID, metadata.publishTime) = ("shop", UInt64(index), 1)
@@ -165,6 +169,50 @@ struct OrphanRoutesTests {
       let done = try await api.call("PUT", adopt + "&allow_loss=true")
       #expect(done.status == 200 && done.text.contains("0:7"))
       #expect(try await api.metadata.keys(prefix: "/adoption-verdicts/") == ["/adoption-verdicts/0-7"])
+    }
+  }
+
+  /// Gives the topic a ledger that the bookies' metadata do not have, as after an offload.
+  private static func listOffloaded(_ id: LedgerID, _ api: BookieAdminFixture) async throws {
+    try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+    let ledger = TopicLog.AdoptedLedger(ledgerID: id, entries: 1, size: 1, createdAtMs: 1)
+    try await TopicLog.adopt([ledger], into: log, keptBy: "work", in: api.metadata)
+  }
+
+  private static func prepared(_ api: BookieAdminFixture, offloaded payload: ByteBuffer) throws -> OrphanAdoption {
+    OrphanAdoption(
+      search: OrphanSearch(operations: LedgerOperator(client: api.ledgers)), topic: try TopicName(topic),
+      subscription: "adopted", isDryRun: false, allowsLoss: false,
+      offloaded: { $0.entryID == 0 ? LogEntry(position: $0, payload: payload, cumulativeLength: 0) : nil })
+  }
+
+  @Test("lose the entries that another region has resent into a ledger that is offloaded by now")
+  func resentAndOffloaded() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      let entries: [ByteBuffer] = try (0..<4).map { try Self.entry(Int64($0), names: Self.topic, from: "eu") }
+      let ledger = try await Self.lost(entries, api)
+      try await Self.listOffloaded(ledger + 1, api)
+      #expect(try await Self.orphans(api).map(\.ledgerId) == [ledger])
+      // A resent entry is stored at another time.
+      var resent = ByteBuffer()
+      var front = BrokerEntryMetadataView(brokerTimestampMs: 9_000, index: 0, topic: nil)
+      front.origin = OriginStamp(region: "eu", incarnation: 1, ledgerID: 4, entryID: 2)
+      front.encode(into: &resent)
+      resent.writeImmutableBuffer(try EntryHeader.parse(entries[2]).producerBytes)
+      let outcome = try await Self.prepared(api, offloaded: resent).run(of: TopicName(Self.topic), only: nil)
+      #expect(outcome.ledgers.map(\.entries) == [2])
+    }
+  }
+
+  @Test("of an earlier life of the region are not put after newer messages that are offloaded")
+  func earlierLifeAndOffloaded() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await Self.listOffloaded(try await Self.lost([Self.entry(0)], api), api)
+      try await api.metadata.raiseSequence("ledger-id", to: try await LedgerNumbers.highest(in: api.metadata))
+      let ledger = try await Self.lost([Self.entry(0, names: Self.topic)], api)
+      #expect(try await Self.orphans(api).contains { $0.ledgerId == ledger })
+      let adoption = try Self.prepared(api, offloaded: Self.entry(0))
+      await #expect(throws: AdminFailure.self) { try await adoption.run(of: TopicName(Self.topic), only: [ledger]) }
     }
   }
 }

@@ -118,6 +118,28 @@ import Testing
     }
   }
 
+  /// The later entries must not come from the old view, and the value that a dropped tombstone deleted must stay deleted.
+  @Test func aReopenedViewEndsBeforeTheInsertedEntriesUntilItIsCompactedAgain() async throws {
+    try await SubscriptionHarness.with(entriesPerLedger: 7) { harness in
+      try await harness.append([StoredEntry.make("a1", key: "a"), StoredEntry.make("b1", key: "b")])
+      let before: Position = try await harness.on { harness.log.lastConfirmed }
+      try await harness.append([StoredEntry.make("c1", key: "c"), StoredEntry.make("", key: "b")])
+      let old = try await Self.compact(harness)
+      #expect(try await Self.values(of: old) == ["a1", "c1"])
+      try await harness.on {
+        let cursor: TopicCursor = try #require(old.cursor)
+        let isReopened = CompactionCursor.reopen(cursor, of: harness.log, at: before.successor, order: .log)
+        #expect(isReopened && cursor.markDelete == before)
+      }
+      let compaction = try await Self.open(harness)
+      #expect(try await Self.values(of: compaction) == ["a1"])
+      try await harness.on { compaction.check(threshold: 0) }
+      await compaction.finish()
+      // The tombstone stays until the next run.
+      #expect(try await Self.values(of: compaction) == ["a1", "c1", ""])
+    }
+  }
+
   @Test func aPassResumesFromEveryCheckpoint() throws {
     let entries = try LogEntries(
       (0..<12).map { number in

@@ -45,16 +45,20 @@ struct Restores: Sendable {
     try await commands.repeating(commands.enableElections)
   }
 
-  private func adopt(_ topic: TopicName, in region: RegionLife) async throws {
+  private func adopt(_ topic: TopicName, in region: RegionLife, allowsLoss: Bool = false) async throws {
     do {
       try await commands.send(
-        "PUT", "/api/v1/ledger/adopt", query: ["topic": "\(topic)", "subscription": "adopted-\(sites.stage.nowMs)"],
+        "PUT", "/api/v1/ledger/adopt",
+        query: ["topic": "\(topic)", "subscription": "adopted-\(sites.stage.nowMs)", "allow_loss": "\(allowsLoss)"],
         in: region.name)
       sites.stage.tally.note("adoptions")
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region.name)
       try await commands.send("GET", AdminClient.path(of: topic) + "/stats", in: region.name)
     } catch let error as AdminClientError where error.status == 404 {
       sites.stage.note("OPERATOR finds no orphaned ledger of \(topic.localName)")
+    } catch let error as AdminClientError where !allowsLoss && "\(error)".contains("compacted view lacks") {
+      sites.stage.note("OPERATOR accepts that the view of \(topic.localName) lacks the adopted keys")
+      try await adopt(topic, in: region, allowsLoss: true)
     }
   }
 
