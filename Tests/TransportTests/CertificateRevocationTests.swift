@@ -27,10 +27,11 @@ import Testing
       let running = try TLSContext(configuration, role: .client)
 
       for file in [list, deployed] { try PrivateFile.write(stale, to: file, mode: 0o644) }
+      let stoppedMeanwhile = try TLSContext(configuration, role: .client)
       try running.reload()
       configuration.rules.revocationsFile = list
       let restarted = try TLSContext(configuration, role: .client)
-      for context in [running, restarted] {
+      for context in [running, stoppedMeanwhile, restarted] {
         let isRevoked: Bool? = context.current.revocations?.contains(shop[0].handle)
         #expect(isRevoked == true)
       }

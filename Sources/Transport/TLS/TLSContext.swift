@@ -1,6 +1,5 @@
 import COpenSSL
 import EventLoops
-import Telemetry
 
 #if canImport(Glibc)
   import Glibc
@@ -38,7 +37,9 @@ public final class TLSContext: Sendable {
     self.configuration = configuration
     self.role = role
     let files = Self.stamps(configuration)
-    state = NIOLockedValueBox(State(current: try LibraryContext(configuration, role: role), files: files))
+    let first = try LibraryContext(configuration, role: role)
+    RevocationMemory.complete(first, after: nil)
+    state = NIOLockedValueBox(State(current: first, files: files))
   }
 
   /// Reads the files again; new connections use them. When they are not in order, what was in use stays in use.
@@ -46,12 +47,7 @@ public final class TLSContext: Sendable {
   public func reload() throws {
     let files = Self.stamps(configuration)
     let fresh = try LibraryContext(configuration, role: role)
-    if let old = current.revocations, fresh.revocations?.keep(from: old, unlessReplaced: true) == true {
-      let file: String = configuration.rules.revocationsFile ?? ""
-      Logger(label: "connections").warning(
-        "CRL file has lost revocations; they are enforced only until a restart, so append the missing CRLs",
-        metadata: ["file": file])
-    }
+    RevocationMemory.complete(fresh, after: current)
     state.withLockedValue { $0 = State(current: fresh, files: files) }
   }
 
