@@ -135,7 +135,7 @@ package struct PolicySyncStore: Sendable {
     var (valid, invalid): ([PolicyEntry], [(key: String, reason: String)]) = ([], [])
     for entry in entries {
       let reason: String? =
-        entry.stamp.isValid(nowMs: nowMs)
+        entry.hasValidTimes(nowMs: nowMs)
         ? refusal(of: entry, in: namespace, topic: topic)
         : "Policy sync entry \(entry.key.shown) has an invalid timestamp"
       if let reason { invalid.append((key: entry.key, reason: reason)) } else { valid.append(entry) }

@@ -5,9 +5,6 @@ import Inputs
 ///
 /// A value without I/O. Merging is commutative and idempotent, so regions converge however their entries are delayed,
 /// repeated or passed on (ARCHITECTURE.md, R13).
-///
-/// A change that only takes actions from a grant is stamped just after the grant, so that it loses to a revocation. If it
-/// loses to an older value that has those actions, the region removes them from that value, as a new change.
 package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   /// What a merge did.
   package struct Outcome: Sendable {
@@ -83,22 +80,21 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
     let values = sharedValues
     var news: [(key: PolicySyncKey, entry: PolicyEntry)] = []
     var latest = NameMap<PolicyEntry>()
-    for new in entries where latest[new.key].map(new.supersedes) ?? true { latest[new.key] = new }
+    for new in entries { latest[new.key] = new.merged(with: latest[new.key]) }
     for name in latest.keys.map(Name.init).sorted().map(\.text) {
-      guard let new = latest[name], let key = sharedKey(name), entry(name, values).map(new.supersedes) ?? true else {
-        continue
-      }
-      news.append((key, withoutRemovedActions(new)))
+      let own: PolicyEntry? = entry(name, values)
+      guard let key = sharedKey(name), let new = latest[name]?.merged(with: own), new != own else { continue }
+      news.append((key, new))
     }
     var outcome = Outcome(skipped: latest.keys.filter { sharedKey($0) == nil }.sorted())
     // Checking a large record for each entry is slow, so that is done only to find the invalid ones.
-    if (try? apply(news, over: values)) != nil {
+    if (try? apply(news)) != nil {
       outcome.applied = news.map(\.entry)
       return outcome
     }
     for one in news {
       do {
-        try apply([one], over: values)
+        try apply([one])
         outcome.applied.append(one.entry)
       } catch {
         outcome.rejected.append((one.entry.key, error.reason))
@@ -140,52 +136,23 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   /// A value from before sync was enabled has no stamp, and is older than any change.
   private func entry(_ name: String, _ values: NameMap<String>) -> PolicyEntry? {
     let stamp = state.stamps[name] ?? values[name].map { _ in PolicyStamp(timeMs: 0, region: cluster) }
-    return stamp.map { PolicyEntry(key: name, value: values[name], stamp: $0) }
+    return stamp.map {
+      PolicyEntry(key: name, value: values[name], stamp: $0, removedActions: state.removedActions?[name] ?? [:])
+    }
   }
 
-  /// A change is later than the one that it replaces, whatever the clock says.
   private mutating func stamp(_ name: String, from old: String?, to new: String?, nowMs: Int64) {
-    let nextMs: Int64 = (state.stamps[name]?.timeMs ?? 0) + 1
-    let removed: Set<String>? = Self.narrowing(name, from: old, to: new)
-    state.stamps[name] = PolicyStamp(timeMs: removed == nil ? max(nowMs, nextMs) : nextMs, region: cluster)
-    noteRemoval(of: removed ?? [], from: name, atMs: max(nowMs, nextMs + 1))
+    let before: PolicyEntry = PolicyEntry(
+      key: name, value: old, stamp: state.stamps[name] ?? PolicyStamp(timeMs: 0, region: cluster),
+      removedActions: state.removedActions?[name] ?? [:])
+    keepTimes(of: before.changed(to: new, in: cluster, nowMs: nowMs))
   }
 
-  /// Nil unless it is the value of a grant on a namespace or a topic.
-  private static func actions(_ name: String, _ json: String?) -> Set<String>? {
-    guard let json, PolicySyncKey(name)?.isGrant == true else { return nil }
-    return (try? PolicyJSON.decode([String].self, from: Array(json.utf8), what: name)).map { Set($0) }
-  }
-
-  /// The actions that a grant loses; nil if it gains any, or keeps none.
-  private static func narrowing(_ name: String, from old: String?, to new: String?) -> Set<String>? {
-    guard let had = actions(name, old), let has = actions(name, new), !has.isEmpty, has.isSubset(of: had) else {
-      return nil
-    }
-    return had.subtracting(has)
-  }
-
-  /// Also forgets the removals that the key's stamp has passed.
-  private mutating func noteRemoval(of actions: Set<String>, from name: String, atMs: Int64) {
+  private mutating func keepTimes(of entry: PolicyEntry) {
+    state.stamps[entry.key] = entry.stamp
     var all: NameMap<[String: Int64]> = state.removedActions ?? [:]
-    var times: [String: Int64] = all[name] ?? [:]
-    for action in actions { times[action] = max(times[action] ?? 0, atMs) }
-    let stampMs: Int64 = state.stamps[name]?.timeMs ?? 0
-    times = times.filter { $0.value > stampMs }
-    all[name] = times.isEmpty ? nil : times
+    all[entry.key] = entry.removedActions.isEmpty ? nil : entry.removedActions
     state.removedActions = all.isEmpty ? nil : all
-  }
-
-  /// The entry, or a change of this region that follows it and lacks the actions that were removed after it.
-  private func withoutRemovedActions(_ entry: PolicyEntry) -> PolicyEntry {
-    guard let times = state.removedActions?[entry.key], let actions = Self.actions(entry.key, entry.value) else {
-      return entry
-    }
-    let kept: [String] = actions.filter { (times[$0] ?? Int64.min) <= entry.stamp.timeMs }.sorted()
-    guard kept.count < actions.count else { return entry }
-    return PolicyEntry(
-      key: entry.key, value: kept.isEmpty ? nil : SharedJSON.text(kept),
-      stamp: PolicyStamp(timeMs: entry.stamp.timeMs + 1, region: cluster))
   }
 
   private mutating func setShared(_ key: PolicySyncKey, to json: String?) throws(PolicyError) {
@@ -198,19 +165,14 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   }
 
   /// Applies all of them or none.
-  private mutating func apply(_ news: [(key: PolicySyncKey, entry: PolicyEntry)], over values: NameMap<String>)
-    throws(PolicyError)
-  {
+  private mutating func apply(_ news: [(key: PolicySyncKey, entry: PolicyEntry)]) throws(PolicyError) {
     var next = self
     for (key, entry) in news {
       guard (0...PolicySyncClock.latestMs * 2).contains(entry.stamp.timeMs),
         NamespaceName.isValidPart(entry.stamp.region)
       else { throw PolicyError(.badRequest, "Policy sync entry \(entry.key.shown) has an invalid timestamp") }
       try next.setShared(key, to: entry.value)
-      next.state.stamps[entry.key] = entry.stamp
-      // Two regions that narrow the same grant use the same time, and neither entry may undo the other here.
-      let removed: Set<String>? = Self.narrowing(entry.key, from: values[entry.key], to: entry.value)
-      next.noteRemoval(of: removed ?? [], from: entry.key, atMs: entry.stamp.timeMs + 1)
+      next.keepTimes(of: entry)
     }
     try next.policies.check(insteadOf: policies)
     self = next

@@ -98,7 +98,8 @@ package final class PolicySync: Sendable {
     let entries = subject.entries.map {
       PolicyEntry(
         key: $0.key, value: $0.hasValue ? String(decoding: $0.value, as: UTF8.self) : nil,
-        stamp: PolicyStamp(timeMs: $0.stamp.timeMs, region: $0.stamp.region))
+        stamp: PolicyStamp(timeMs: $0.stamp.timeMs, region: $0.stamp.region),
+        removedActions: Self.removedActions(of: $0))
     }
     let outcome = try await store.merge(entries, of: namespace, topic: topic, from: region)
     let name: String = topic?.description ?? namespace.description
@@ -111,6 +112,12 @@ package final class PolicySync: Sendable {
         if subject.hasTopic { $0.topic = subject.topic }
       }
     }
+  }
+
+  private static func removedActions(of entry: LinkPolicyEntry) -> [String: Int64] {
+    var times: [String: Int64] = [:]
+    for removed in entry.removedActions { times[removed.action] = removed.timeMs }
+    return times
   }
 
   private func follow(_ change: PolicyChange) {

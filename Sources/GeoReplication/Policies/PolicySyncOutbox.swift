@@ -144,7 +144,7 @@ struct PolicySyncOutbox {
           progress.changed.append(topic)
           break
         }
-        bytes += entry.key.utf8.count + (entry.value?.utf8.count ?? 0) + 32
+        bytes += entry.key.utf8.count + (entry.value?.utf8.count ?? 0) + 32 * (1 + entry.removedActions.count)
         news.append(entry)
       }
       if !news.isEmpty { subjects.append(Batch.Subject(topic: topic, entries: news)) }

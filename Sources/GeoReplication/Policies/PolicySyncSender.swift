@@ -106,11 +106,22 @@ final class PolicySyncSender: Sendable {
         .with {
           ($0.key, $0.stamp.timeMs, $0.stamp.region) = (entry.key, entry.stamp.timeMs, entry.stamp.region)
           if let value = entry.value { $0.value = Data(value.utf8) }
+          $0.removedActions = Self.removedActions(of: entry)
         }
       }
       return wire
     }
     return message
+  }
+
+  private static func removedActions(of entry: PolicyEntry) -> [LinkRemovedAction] {
+    var all: [LinkRemovedAction] = []
+    for (action, timeMs) in entry.removedActions.sorted(by: { $0.key < $1.key }) {
+      var wire = LinkRemovedAction()
+      (wire.action, wire.timeMs) = (action, timeMs)
+      all.append(wire)
+    }
+    return all
   }
 
   private func noteFailure(_ reason: String?, of namespace: NamespaceName) {

@@ -225,6 +225,8 @@ public struct LinkPolicyEntry: Message {
   public var stamp: LinkStamp { get { _stamp?.value ?? LinkStamp() } set { _stamp = Boxed(newValue) } }
   public var hasStamp: Bool { _stamp != nil }
   public mutating func clearStamp() { _stamp = nil }
+  /// Of a grant: the actions that were removed after the stamp. No value with an earlier stamp restores them.
+  public var removedActions: [LinkRemovedAction] = []
   public var unknownFields = UnknownFields()
   public init() {}
   private var _key: String?
@@ -235,6 +237,7 @@ public struct LinkPolicyEntry: Message {
     if _key == nil { return "PolicyEntry.key" }
     if _stamp == nil { return "PolicyEntry.stamp" }
     if let value = _stamp?.value, let missing = value.missingField { return missing }
+    for value in self.removedActions { if let missing = value.missingField { return missing } }
     return nil
   }
 
@@ -244,6 +247,7 @@ public struct LinkPolicyEntry: Message {
       case 10: _key = try reader.string("PolicyEntry.key")
       case 18: _value = try reader.bytes()
       case 26: try reader.message(&_stamp)
+      case 34: try reader.message(&self.removedActions)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -252,9 +256,46 @@ public struct LinkPolicyEntry: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    for value in self.removedActions.reversed() { writer.message(34, value) }
     writer.message(26, _stamp)
     writer.bytes(18, _value)
     writer.string(10, _key)
+  }
+}
+
+public struct LinkRemovedAction: Message {
+  public var action: String { get { _action ?? "" } set { _action = newValue } }
+  public var hasAction: Bool { _action != nil }
+  public mutating func clearAction() { _action = nil }
+  public var timeMs: Int64 { get { _timeMs ?? 0 } set { _timeMs = newValue } }
+  public var hasTimeMs: Bool { _timeMs != nil }
+  public mutating func clearTimeMs() { _timeMs = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _action: String?
+  private var _timeMs: Int64?
+
+  public var missingField: String? {
+    if _action == nil { return "RemovedAction.action" }
+    if _timeMs == nil { return "RemovedAction.time_ms" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _action = try reader.string("RemovedAction.action")
+      case 16: _timeMs = try reader.int64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.int64(16, _timeMs)
+    writer.string(10, _action)
   }
 }
 

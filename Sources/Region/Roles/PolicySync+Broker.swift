@@ -13,7 +13,9 @@ extension PolicySync {
     let doorkeeper = broker.configuration.doorkeeper
     broker.linkInbox.register(LinkPolicySync.self) { [self] message, sender in
       try await receive(message, from: sender.region) { change in
-        let (entry, origin) = (change.entry, change.entry.stamp.region)
+        let entry = change.entry
+        // A narrowed grant keeps the stamp of the region that granted it.
+        let origin: String = entry.removedActions.isEmpty ? entry.stamp.region : "unknown"
         doorkeeper.audit?.record(
           sender.principal, "sync \(entry.key) of \(change.subject)", .allowed,
           "origin \(origin), received from \(sender.region): \(entry.value.map { "set to \($0)" } ?? "removed")")

@@ -93,10 +93,10 @@ struct SyncedRecordTests {
     try set(changes[variant], in: &us, at: 200)
     try set(#"["consume"]"#, in: &eu, at: 300)
     us.hear(eu)
-    #expect(us.record.sharedValues[key.description] == changes[variant])
+    #expect(us.record.sharedValues[key.description] == expected)
     ap.hear(eu)
     ap.hear(us)
-    if variant < 2 { #expect(ap.record.sharedValues[key.description] == nil) }
+    #expect(ap.record.sharedValues[key.description] == expected)
     eu.hear(us)
     us.hear(eu)
     ap.hear(us)
@@ -106,6 +106,72 @@ struct SyncedRecordTests {
     try set(#"["consume","produce"]"#, in: &us, at: 401)
     eu.hear(us)
     #expect(eu.record.sharedValues[key.description] == #"["consume","produce"]"#)
+  }
+
+  @Test("A removed action stays removed after partial deliveries and the loss of a region", arguments: 0..<40)
+  func removalsTravel(seed: UInt64) {
+    var random = Seeded(seed)
+    let all: [String] = ["consume", "functions", "produce"]
+    var replicas: [Replica] = ["us", "eu", "ap"].map { name in
+      Replica(name) { $0.edit { for role in ["a", "b"] { $0.namespaceAuth[role] = all } } }
+    }
+    // By region and role, what it has heard of: the last change that was no narrowing, and each action's last removal.
+    typealias Heard = (atMs: Int64, actions: [String], removed: [String: Int64])
+    let start: Heard = (0, all, [:])
+    var heard: [[String: Heard]] = Array(repeating: ["a": start, "b": start], count: 3)
+    func deliver(_ role: String, from: Int, to: Int) {
+      let entries: [PolicyEntry] = replicas[from].record.entries.filter { $0.key == "grant/\(role)" }
+      _ = replicas[to].record.merge(entries)
+      let (own, theirs): (Heard, Heard) = (heard[to][role] ?? start, heard[from][role] ?? start)
+      var next: Heard = theirs.atMs > own.atMs ? theirs : own
+      next.removed = own.removed.merging(theirs.removed) { max($0, $1) }
+      heard[to][role] = next
+      let expected: [String] = next.actions.filter { (next.removed[$0] ?? 0) <= next.atMs }
+      let granted: [String] = replicas[to].grants[role] ?? []
+      #expect(granted == expected)
+    }
+    for step in 1...60 {
+      // The third region is destroyed halfway.
+      let (alive, nowMs): (Int, Int64) = (step <= 30 ? 3 : 2, Int64(step) * 10)
+      let (index, role): (Int, String) = (random.below(alive), random.below(2) == 0 ? "a" : "b")
+      guard random.below(2) == 0 else {
+        deliver(role, from: random.below(alive), to: index)
+        continue
+      }
+      let had: [String] = replicas[index].grants[role] ?? []
+      let has: [String] = all.filter { _ in random.below(3) > 0 }
+      guard has != had else { continue }
+      replicas[index].change(at: nowMs) { $0.edit { $0.namespaceAuth[role] = has.isEmpty ? nil : has } }
+      var next: Heard = heard[index][role] ?? start
+      if !has.isEmpty, Set(has).isSubset(of: had) {
+        for action in had where !has.contains(action) { next.removed[action] = nowMs }
+      } else {
+        next = (nowMs, has, [:])
+      }
+      heard[index][role] = next
+    }
+    for role in ["a", "b"] {
+      deliver(role, from: 0, to: 1)
+      deliver(role, from: 1, to: 0)
+    }
+    #expect(replicas[0].record.entries == replicas[1].record.entries)
+  }
+
+  @Test("A release that ignores the times of removals takes a narrowed grant, and passes it on")
+  func narrowingWithoutTimes() throws {
+    let all: [String] = ["consume", "functions", "produce"]
+    for actions in [["consume"], ["produce"], ["consume", "produce"], ["consume", "consume"]] {
+      var (us, eu) = (Replica("us"), Replica("eu"))
+      us.change(at: 10) { $0.edit { $0.namespaceAuth["shop"] = all } }
+      eu.hear(us)
+      let granted: PolicyEntry = try #require(us.record.entries.first)
+      us.change(at: 20) { $0.edit { $0.namespaceAuth["shop"] = actions } }
+      var narrowed: PolicyEntry = try #require(us.record.entries.first)
+      narrowed.removedActions = [:]
+      #expect(narrowed.supersedes(granted))
+      _ = eu.record.merge([narrowed])
+      #expect(eu.grants["shop"] == actions)
+    }
   }
 
   @Test("A revocation wins over a grant that has not arrived yet")
@@ -222,8 +288,7 @@ struct SyncedRecordTests {
       default: replicas[index].hear(other)
       }
     }
-    // Removing an action from an arriving grant is a change, which needs another round.
-    for (to, from) in Array(repeating: [(1, 0), (2, 1), (0, 2)], count: 6).joined() {
+    for (to, from) in [(1, 0), (2, 1), (0, 2), (1, 0)] {
       let other = replicas[from]
       replicas[to].hear(other)
     }
