@@ -17,8 +17,6 @@ package struct TopicGlance: Codable, Sendable {
   private static let examples: Int = 10
   /// Of the unloaded topics, so many are looked up in the metadata store.
   private static let mostReads: Int = 50
-  /// Of the unloaded topics with unreplicated subscriptions, so many have their quotas looked up.
-  private static let mostCandidates: Int = 1000
   private static let mostClients: Int = 2000
 
   private let targets: [Standby]
@@ -69,7 +67,9 @@ package struct TopicGlance: Codable, Sendable {
         topics: await Self.loaded(for: target, broker), clients: [], problems: [])
       if left.contains(target.namespace) { await Self.addUnloaded(for: target, broker, to: &facts) }
       facts.admission = ProducerHolds(of: target.namespace, in: broker)
-      if target.region == broker.policies.localCluster { await Self.addHolds(in: target.namespace, broker, to: &facts) }
+      if target.region == broker.policies.localCluster {
+        await HoldSearch(namespace: target.namespace, broker: broker).add(to: &facts)
+      }
       Self.add(clients[target.namespace] ?? [], to: &facts)
       facts.libraries = ConnectedLibrary.examples(of: libraries[target.namespace] ?? [])
       var counts: [Flaw: Int] = [:]
@@ -121,34 +121,6 @@ package struct TopicGlance: Codable, Sendable {
     }
   }
 
-  /// Of the unloaded topics, only those with an unreplicated subscription are read: no other region shows its backlog.
-  private static func addHolds(in namespace: NamespaceName, _ broker: Broker, to facts: inout FailoverFacts) async {
-    var topics: [Topic] = []
-    for case .persistent(let topic) in broker.directory.all(in: namespace) where !topic.name.isSystemTopic {
-      topics.append(topic)
-    }
-    var holds: [ProducerHolds.Hold] = await topics.flatMap(on: \.eventLoop) { $0.producerHolds }
-    let found: (names: [TopicName], total: Int) = broker.idleTopics.names(in: namespace, limit: mostCandidates) {
-      $0.replicatedSubscriptions < $0.subscriptions
-    }
-    let limited: [TopicName] = found.names.sorted().filter {
-      !$0.isSystemTopic && broker.resolver.cachedEffectivePolicies(of: $0)?.hasHoldingQuota == true
-    }
-    if limited.count > mostReads || !limited.isEmpty && found.total > found.names.count {
-      facts.problems.append(
-        "the backlog quotas of some unloaded topics with unreplicated subscriptions were not checked")
-    }
-    for name in limited.prefix(mostReads) {
-      do {
-        guard let policies = broker.resolver.cachedEffectivePolicies(of: name),
-          let log = try await StoredLog.read(name: name.storagePath, metadata: broker.context.metadata)
-        else { continue }
-        holds += IdleTopic(log, idleSinceMs: 0).producerHolds(of: name, policies, nowMs: WallClock.nowMs())
-      } catch { facts.problems.append("\(name): \(error)") }
-    }
-    facts.admission?.add(holds)
-  }
-
   /// The index knows which topics have a flaw, and their cursors say whether it is intended.
   private static func addUnloaded(for target: Standby, _ broker: Broker, to facts: inout FailoverFacts) async {
     let local: [TopicName] = broker.idleTopics.names(in: target.namespace, limit: examples) {
@@ -173,12 +145,5 @@ package struct TopicGlance: Codable, Sendable {
         facts.topics.append(topic)
       } catch { facts.problems.append("\(name): \(error)") }
     }
-  }
-}
-
-extension ProducerHolds {
-  /// Without holds.
-  init(of namespace: NamespaceName, in broker: Broker) {
-    self.init(quotas: broker.policies.cachedPolicies(for: namespace)?.backlogQuotaMap ?? [:])
   }
 }

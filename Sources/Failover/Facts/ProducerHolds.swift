@@ -5,8 +5,8 @@ package struct ProducerHolds: Codable, Hashable, Sendable {
   package struct Hold: Codable, Hashable, Sendable {
     package let topic: String
     package let cause: String
-    /// The type of the quota, if the backlog is a replicated subscription's, which the other regions have too.
-    package let sharedQuota: String?
+    /// The type of the quota, if the backlog is a replicated subscription's, and the quota is not this region's for the topic.
+    package var sharedQuota: String?
 
     package init(on topic: TopicName, subscription: String, isReplicated: Bool, quota type: String) {
       let kind: String = type == BacklogQuota.messageAge ? "age" : "size"
@@ -22,7 +22,7 @@ package struct ProducerHolds: Codable, Hashable, Sendable {
 
   private static let mostExamples: Int = 10
 
-  /// The namespace's backlog quotas, by type.
+  /// The namespace's backlog quotas or the broker's defaults, by type.
   package let quotas: [String: BacklogQuota]
   /// Examples, with those that only this region has first.
   package private(set) var holds: [Hold] = []

@@ -21,22 +21,25 @@ extension IdleTopic {
   package func producerHolds(of name: TopicName, _ policies: EffectivePolicies, nowMs: Int64) -> [ProducerHolds
     .Hold]
   {
-    let (bySize, byAge): (String, String) = (BacklogQuota.destinationStorage, BacklogQuota.messageAge)
-    return subscriptions.compactMap { one -> ProducerHolds.Hold? in
+    subscriptions.compactMap { one -> ProducerHolds.Hold? in
       guard one.cursor.messageBacklog.entries > 0, let next: Position = one.cursor.next else { return nil }
       let seconds: Int64 = (nowMs - (log.closedAtMs(next) ?? nowMs)) / 1000
-      let isLarge: Bool = policies.holdingLimit(bySize).map { one.cursor.messageBacklog.bytes >= $0 } ?? false
-      let isOld: Bool = policies.holdingLimit(byAge).map { seconds >= $0 } ?? false
-      guard isLarge || isOld else { return nil }
+      guard let quota = policies.holdingQuota(bytes: one.cursor.messageBacklog.bytes, seconds: seconds) else {
+        return nil
+      }
       return ProducerHolds.Hold(
         on: name, subscription: one.name, isReplicated: policies.replicates(one.cursor.properties),
-        quota: isLarge ? bySize : byAge)
+        quota: quota)
     }
   }
 }
 
 extension EffectivePolicies {
-  package var hasHoldingQuota: Bool { backlogQuotas.keys.contains { holdingLimit($0) != nil } }
-
-  fileprivate func holdingLimit(_ type: String) -> Int64? { backlogQuotas[type]?.holdingLimit(as: type) }
+  /// The type of the quota under which a backlog of this size and age keeps producers out.
+  package func holdingQuota(bytes: Int64, seconds: Int64) -> String? {
+    for (type, amount) in [(BacklogQuota.destinationStorage, bytes), (BacklogQuota.messageAge, seconds)] {
+      if let limit = backlogQuotas[type]?.holdingLimit(as: type), amount >= limit { return type }
+    }
+    return nil
+  }
 }

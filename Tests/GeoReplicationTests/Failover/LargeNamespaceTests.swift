@@ -95,6 +95,30 @@ import TopicLog
     }
   }
 
+  @Test(arguments: [false, true]) func theTargetFindsTheUnloadedTopicsThatHoldProducers(onTopic: Bool) async throws {
+    try await withUnloadedTopics { pair in
+      let (eu, size) = (pair.eu.broker, BacklogQuota.destinationStorage)
+      let quota = BacklogQuota(limitSize: 1, policy: .producerRequestHold)
+      if onTopic {
+        try await pair.eu.policies.updateTopicPolicies(topics[1]) { $0.backlogQuotaMap = [size: quota] }
+      } else {
+        try await pair.eu.policies.updateNamespace(namespace) { $0.backlogQuotaMap[size] = quota }
+      }
+      await unloaded(pair)
+      // Topics without a backlog are not read, however many they are.
+      var profile = try #require(eu.idleTopics[topics[1]]?.profile)
+      profile.replicatedSubscriptions = 0
+      for number in 0..<60 {
+        let record = IdleTopics.Record(profile: profile, summary: IdleSummary(), dueMs: nil)
+        eu.idleTopics.set(try GeoPair.topic("indexed-\(number)"), record)
+      }
+      let facts = await TopicGlance(at: [Standby(namespace: namespace, region: "eu")]).facts(around: eu)[0]
+      let held: [String] = facts.admission?.holds(unlikeIn: [[:]]).map(\.topic) ?? []
+      let expected: [String] = (onTopic ? [topics[1]] : topics).map(\.description)
+      #expect(facts.problems.isEmpty && held == expected)
+    }
+  }
+
   @Test(arguments: [false, true]) func theDivergenceLoadsOnlyTopicsThatHaveOne(deduplicates: Bool) async throws {
     try await withUnloadedTopics(deduplicates: deduplicates) { pair in
       for relay in [pair.toEU, pair.toUS] {
