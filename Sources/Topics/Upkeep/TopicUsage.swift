@@ -70,6 +70,8 @@ package struct TopicUsage: Sendable {
   /// Closes the streams to the regions that have every entry, and says whether the topic can be closed. On the topic's loop.
   package func prepareUnloading(nowMs: Int64) -> Readiness {
     guard topic.state == .open, !hasClients, !isWorking else { return .busy }
+    // Unloading would forget these acknowledgements.
+    guard topic.subscriptions.durable.allSatisfy({ $0.cursor.unsavedEntries == 0 }) else { return .busy }
     // An unloaded topic would not repeat the acknowledgements that another region loses in a crash.
     topic.subscriptionSync.requestFinalSaves()
     guard !mustStayLoaded else { return .busy }
