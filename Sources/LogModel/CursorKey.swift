@@ -65,6 +65,7 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case storedEntry = "meridian.stored.entry"
   case droppedLedger = "meridian.dropped.ledger"
   case droppedEntry = "meridian.dropped.entry"
+  /// Covers every position that the region may have and the log has lost. Too wide a range only repeats messages.
   case lostAfterLedger = "meridian.lost.afterLedger"
   case lostAfterEntry = "meridian.lost.afterEntry"
   case lostThroughLedger = "meridian.lost.throughLedger"
@@ -92,7 +93,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case historyEntry = "meridian.txn.history.entry"
   case transactionsSent = "meridian.txn.sent"
   case leadingMessages = "meridian.txn.leading"
-  /// The region's last watermark that the log did not contain.
+  /// The region's last watermark that the log did not contain. It proves a delivery, so unlike the lost range it is
+  /// dropped when the watermark falls.
   case orphanedLedger = "meridian.orphaned.ledger"
   case orphanedEntry = "meridian.orphaned.entry"
   /// Adopted entries that the region may lack.

@@ -45,6 +45,11 @@ public enum LedgerNumbers {
     try await store.put(clock, Array("\(max(nowMs, 0))".utf8))
   }
 
+  /// A number above those of all existing ledgers, and below those of all later ones.
+  package static func boundary(in store: any MetadataStore) async throws -> Int64 {
+    try await store.nextSequence(sequence)
+  }
+
   /// Has all later ledgers of the region get higher numbers than this one, which belongs to one of its topics.
   public static func follow(_ ledger: Int64, in store: any MetadataStore) async throws {
     guard ledger < end else { throw MetadataError.storage("invalid ledger ID \(ledger): expected less than 2^53.") }

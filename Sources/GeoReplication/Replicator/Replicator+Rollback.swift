@@ -31,6 +31,25 @@ extension Replicator {
 
   var lastShared: Position { rollback == .reused ? state.acknowledged : lastSentAnywhere }
 
+  var unverifiedAfter: Position? {
+    // An open stream has compared the watermark, and so has the confirmation of an entry from after the start.
+    guard state.stage.flow == nil, min(state.acknowledged, state.lastStored ?? .earliest).ledgerID < topic.startLedger
+    else { return nil }
+    let known: Position = max(state.acknowledged, topic.restoredThrough ?? .earliest)
+    if case .older(let through)? = rollback { return max(known, through) }
+    return known
+  }
+
+  /// Whether a third region may have entries between two of this stream that the log has lost. It may be unreachable, so
+  /// this cannot wait until a restore is known.
+  func mayBranch(between previous: Position, and position: Position) -> Bool {
+    guard previous.ledgerID < position.ledgerID, previous.ledgerID < topic.startLedger else { return false }
+    return topic.runningReplicators.values.contains {
+      guard let other = $0 as? Replicator, other !== self else { return false }
+      return other.state.acknowledged < position || other.lostPositions != nil
+    }
+  }
+
   func verify(_ stamp: OriginStamp?, of stream: OutboundStream) {
     // Their ledgers were re-attached.
     if let lost = lostPositions, topic.log.contains(lost.upperBound) { lostPositions = nil }

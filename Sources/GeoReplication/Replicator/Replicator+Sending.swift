@@ -164,7 +164,9 @@ extension Replicator {
         guard let entry = OrdinaryEntry(bytes, summary), stream.canExtendRun(with: entry, stamped: stamp),
           !hasGaps || !state.remote.gaps.isSkipped(position),
           previous == position.predecessor
-            || chain.missing(between: previous, and: position, gaps: state.remote.gaps) == nil
+            || chain.missing(
+              between: previous, and: position, gaps: state.remote.gaps,
+              mayBranch: mayBranch(between: previous, and: position)) == nil
         else { return false }
         (facts.bytes, facts.messages) = (entry.size, entry.messages)
         guard state.send(facts, now: now) != nil else { return false }
@@ -216,7 +218,8 @@ extension Replicator {
       origin?.isRestored = header.brokerEntryMetadata?.isRestored == true
       origin?.missing = chain.missing(
         between: previous, and: position, gaps: state.remote.gaps,
-        isFirst: facts.localMessages == UInt64(clamping: facts.messages) + (transactions?.sent.leadingMessages ?? 0))
+        isFirst: facts.localMessages == UInt64(clamping: facts.messages) + (transactions?.sent.leadingMessages ?? 0),
+        mayBranch: mayBranch(between: previous, and: position))
     }
     let sent: OutboundEntry = OutboundEntry(
       position: position, messages: facts.messages, bytes: facts.bytes, isPermitted: isLocal)

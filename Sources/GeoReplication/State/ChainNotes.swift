@@ -58,10 +58,13 @@ struct ChainNotes: Sendable {
 
   /// The notes for the entry at `position`, which follows `previous` on the stream; nil if nothing is missing in between.
   ///
-  /// - Parameter isFirst: whether it is the first entry that was published to the topic in this region.
-  func missing(between previous: Position, and position: Position, gaps: ReplicationGaps, isFirst: Bool = false)
-    -> [MissingEntries]?
-  {
+  /// - Parameters:
+  ///   - isFirst: whether it is the first entry that was published to the topic in this region.
+  ///   - mayBranch: whether a third region may have entries before the entry's ledger that this log has lost.
+  func missing(
+    between previous: Position, and position: Position, gaps: ReplicationGaps, isFirst: Bool = false,
+    mayBranch: Bool = false
+  ) -> [MissingEntries]? {
     let end = Self.before(position)
     guard previous != end else { return nil }
     // A receiver without a watermark may have deleted earlier entries with its topic.
@@ -72,6 +75,10 @@ struct ChainNotes: Sendable {
     var notes = unknown > previous ? [Self.note(MissingEntries.everyRegion, unknown)] : []
     let removed: Position = min(end, compactedThrough ?? .earliest)
     if removed > previous { notes.append(Self.note(MissingEntries.compacted, removed)) }
+    // Spans must cover the values that compaction has removed.
+    if mayBranch, removed <= previous, previous > .earliest {
+      notes.append(Self.note(MissingEntries.branch, Position(ledgerID: position.ledgerID, entryID: -1)))
+    }
     let startsView: Bool = previous == .earliest && removed > previous && gaps.records.isEmpty
     if isFirst || startsView, unknown > previous { notes.append(Self.note(MissingEntries.topicStart, unknown)) }
     for index in firstIndex(after: max(previous, unknown))..<skipped.count {

@@ -11,6 +11,9 @@ public struct MissingEntries: Hashable, Sendable {
   package static let compacted: String = "~"
   /// The `region` of a note about entries of a transaction that other regions may have got, and this one is not owed.
   package static let transactional: String = "#"
+  /// The `region` of a note that the origin may have lost entries up to there in a restore, which a third region still has.
+  /// No region is owed them.
+  package static let branch: String = "|"
   /// The most bytes that the notes of one entry may take, so that the largest entry still fits into a frame.
   package static let maximumBytes: Int = 128
 

@@ -51,6 +51,7 @@ package struct BrokerCore: Sendable {
     configuration.incarnation = try await RegionIncarnation.loadOrCreate(in: metadata)
     try await LedgerNumbers.begin(incarnation: configuration.incarnation, in: metadata)
     try await LedgerNumbers.skipAhead(nowMs: WallClock.nowMs(), in: metadata)
+    configuration.startLedger = try await LedgerNumbers.boundary(in: metadata)
     let policies = try await PolicyStore.open(
       metadata: metadata, localCluster: configuration.clusterName, logger: logger)
     parts.add("the policy store") { policies.close() }

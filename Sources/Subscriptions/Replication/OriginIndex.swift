@@ -17,6 +17,8 @@ package final class OriginIndex: @unchecked Sendable {
 
   let log: TopicLog
   let local: OriginKey
+  /// A span of local entries ends with each lower ledger, because a restore may have lost the entries that followed.
+  let branchLedger: () -> Int64
   private let holdings: () -> Holdings
   private let contents: () -> (history: TopicHistory, localMessages: UInt64)?
   private var blocks: [Position: (block: OriginBlock, lastUse: UInt64)] = [:]
@@ -27,9 +29,11 @@ package final class OriginIndex: @unchecked Sendable {
 
   package init(
     log: TopicLog, local: OriginKey, holdings: @escaping () -> Holdings,
-    contents: @escaping () -> (history: TopicHistory, localMessages: UInt64)? = { nil }
+    contents: @escaping () -> (history: TopicHistory, localMessages: UInt64)? = { nil },
+    branchLedger: @escaping () -> Int64 = { 0 }
   ) {
     self.contents = contents
+    self.branchLedger = branchLedger
     (self.log, self.local, self.holdings, followed) = (log, local, holdings, log.lastConfirmed)
   }
 

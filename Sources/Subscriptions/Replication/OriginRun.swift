@@ -35,7 +35,7 @@ struct OriginRun: Hashable, Sendable {
     previous = Position(ledgerID: stamp.previousLedgerID, entryID: max(-1, stamp.previousEntryID))
     spanStart = previous
     guard let missing = stamp.missing else { return }
-    for note in missing where note.region == MissingEntries.everyRegion {
+    for note in missing where note.region == MissingEntries.everyRegion || note.region == MissingEntries.branch {
       let last = Position(ledgerID: note.ledgerID, entryID: max(-1, note.entryID))
       spanStart = min(max(spanStart, last), originFirst.preceding)
     }

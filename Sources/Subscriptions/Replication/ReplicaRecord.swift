@@ -116,7 +116,9 @@ struct ReplicaRecord: Hashable, Sendable {
   }
 
   /// Translates the runs that follow `translated`, up to `last` or the next expired entry. Returns what is new.
-  mutating func translate(_ runs: [OriginRun], through last: Position, local: OriginKey) -> MessageSet {
+  mutating func translate(_ runs: [OriginRun], through last: Position, local: OriginKey, branchLedger: Int64 = 0)
+    -> MessageSet
+  {
     assert(start != nil, "messages before the start must not count as acknowledged")
     let end = min(last, expired.spans.first?.after ?? .latest)
     var added = MessageSet()
@@ -124,7 +126,7 @@ struct ReplicaRecord: Hashable, Sendable {
       var after = run.spanStart
       if run.isNative(to: local) {
         // Before a log's first entry, other regions may hold entries of a deleted topic of the same name.
-        if lastLocal > .earliest { after = lastLocal }
+        if lastLocal > .earliest, lastLocal.ledgerID >= min(branchLedger, run.first.ledgerID) { after = lastLocal }
         lastLocal = run.last
       }
       if run.origin.isPulsar, acknowledged.entries[run.origin] != nil {

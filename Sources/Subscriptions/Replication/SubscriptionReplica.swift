@@ -216,7 +216,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
           .noSilentSkip, last <= cursor.markDelete,
           "subscription \(cursor.name) would report \(last), but has acknowledged only \(cursor.markDelete)")
       else { throw SubscriptionError.closed(cursor.name) }
-      reporter.add(record.translate(block?.runs ?? [], through: last, local: index.local))
+      reporter.add(
+        record.translate(block?.runs ?? [], through: last, local: index.local, branchLedger: index.branchLedger()))
     }
     return record.translated >= target
   }

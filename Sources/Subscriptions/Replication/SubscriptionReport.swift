@@ -37,8 +37,12 @@ package struct SubscriptionReport: Hashable, Sendable {
     var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
     package var barrier: ReportBarrier?
 
-    package mutating func removeAcknowledgements(of origin: OriginKey, after last: Position) {
+    /// Returns whether there were any.
+    @discardableResult
+    package mutating func removeAcknowledgements(of origin: OriginKey, after last: Position) -> Bool {
+      guard let end = acknowledged.ends[origin], end > last else { return false }
       acknowledged.remove(origin, after: last, through: .latest)
+      return true
     }
   }
 

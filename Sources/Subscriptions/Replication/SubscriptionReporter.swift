@@ -10,7 +10,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
   private struct Peer {
     var outbox: ReportOutbox = ReportOutbox(now: .now())
     var isReportComplete: Bool = false
-    /// Whether the report in flight leaves out all acknowledgements.
+    /// Whether the report in flight leaves out acknowledgements that must follow later.
     var isReportHeld: Bool = false
     /// Whether individual acknowledgements were left out within the compacted view.
     var lacksHoles: Bool = false
@@ -123,9 +123,10 @@ package final class SubscriptionReporter: @unchecked Sendable {
   /// - Parameters:
   ///   - replicated: the region has this region's entries up to here.
   ///   - lost: it also has those after the lower bound, which no consumer can have got here.
+  ///   - unverifiedAfter: it may mean other messages by this region's later positions.
   package func report(
     of replica: SubscriptionReplica, for region: String, bytes: Int, replicated: Position,
-    lost: ClosedRange<Position>? = nil
+    lost: ClosedRange<Position>? = nil, unverifiedAfter: Position? = nil
   )
     async throws
     -> SubscriptionReport
@@ -167,8 +168,11 @@ package final class SubscriptionReporter: @unchecked Sendable {
     progress.acknowledged.formUnion(taken?.spans ?? MessageSet())
     if let lost { progress.acknowledged.remove(replica.index.local, after: lost.lowerBound, through: lost.upperBound) }
     // A removed value counts as acknowledged only where the value that replaced it has arrived.
-    let isHeld: Bool = replicated < replica.record.viewHorizon ?? .earliest
+    var isHeld: Bool = replicated < replica.record.viewHorizon ?? .earliest
     if isHeld { progress.acknowledged = MessageSet() }
+    if let last = unverifiedAfter, progress.removeAcknowledgements(of: replica.index.local, after: last) {
+      isHeld = true
+    }
     peers[region]?.isReportHeld = isHeld
     peers[region]?.isReportComplete = blocks.isEmpty && isTranslated && taken?.isAll == true
     progress.idFloor = replica.idFloor.level

@@ -32,6 +32,8 @@ public final class Topic: @unchecked Sendable {
   public var localCluster: String { services.configuration.initial.clusterName }
   /// Which life of the region it is.
   public var incarnation: UInt64 { services.configuration.initial.incarnation }
+  /// Lower ledgers are from before the broker's start.
+  package var startLedger: Int64 { services.configuration.initial.startLedger }
   /// What the namespace and the topic set.
   public var policies: EffectivePolicies { sharedPolicies.value }
   /// Policies and configuration are large, and most topics have the same: they are kept once. What runs for each message looks into the

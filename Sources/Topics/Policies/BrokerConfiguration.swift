@@ -15,6 +15,9 @@ public struct BrokerConfiguration: Sendable {
   package var hasOwnBookies: Bool = false
   /// Which life of the region this is: a region rebuilt from nothing under the same name has another one.
   public var incarnation: UInt64 = 1
+  /// Lower ledgers are from before this broker's start, which may have been from a copy of the disks. After each of them,
+  /// another region may have entries that this one has lost.
+  package var startLedger: Int64 = 0
   /// The address to listen on (`bindAddress`).
   public var bindAddress: String = "127.0.0.1"
   /// The port for plain connections, 0 for any free one, nil for none (`brokerServicePort`).

@@ -40,6 +40,10 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
       )
     } contents: { [weak topic] in
       topic.map { ($0.history, $0.localCounters.messages) }
+    } branchLedger: { [weak topic] in
+      // A direct report follows a comparison, and leaves out exactly the lost positions.
+      guard let topic, topic.sharedPolicies.value.plan.relay != nil else { return 0 }
+      return topic.startLedger
     }
     do {
       if let saved = topic.progressCursor.replication {

@@ -128,13 +128,19 @@ final class ReportInbox: @unchecked Sendable {
       }
       switch report.content {
       case .progress(var progress):
-        // Beyond that, the region means messages that this one has lost in a restore, and new ones may have their positions.
+        var isHeld: Bool = false
         if topic.inboundRefill == nil, let transport = topic.runningReplicators[region] as? any SubscriptionTransport {
+          let local: OriginKey = OriginKey(region: topic.localCluster, incarnation: topic.incarnation)
+          // Beyond that, the region means messages that this one has lost in a restore, and new ones may have their positions.
           progress.removeAcknowledgements(
-            of: OriginKey(region: topic.localCluster, incarnation: topic.incarnation),
-            after: max(transport.lastShared, topic.restoredThrough ?? .earliest))
+            of: local, after: max(transport.lastShared, topic.restoredThrough ?? .earliest))
+          if let last = transport.unverifiedAfter { isHeld = progress.removeAcknowledgements(of: local, after: last) }
         }
-        return try await apply(progress, to: report.subscription, from: region, in: topic)
+        let reply: SubscriptionReply = try await apply(progress, to: report.subscription, from: region, in: topic)
+        switch reply {
+        case .applied, .provisional: return isHeld ? .busy : reply
+        case .busy, .resync, .refused: return reply
+        }
       case .deleted(let epoch, let failoverEpoch):
         try await delete(report.subscription, epoch: epoch, failoverEpoch: failoverEpoch, from: region, in: topic)
         return .applied(backlogEntries: 0, excluded: [:])

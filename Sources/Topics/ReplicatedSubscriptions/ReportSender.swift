@@ -91,9 +91,10 @@ final class ReportSender: @unchecked Sendable {
     let reply: SubscriptionReply
     do {
       let stream: ReplicatorProgress? = topic.runningReplicators[region]?.progress
+      let transport = topic.runningReplicators[region] as? any SubscriptionTransport
       var report: SubscriptionReport = try await replica.reporter.report(
         of: replica, for: region, bytes: bytes, replicated: stream?.passed ?? .earliest,
-        lost: (topic.runningReplicators[region] as? any SubscriptionTransport)?.lostPositions)
+        lost: transport?.lostPositions, unverifiedAfter: transport?.unverifiedAfter)
       if case .progress(var progress) = report.content, let subscription = topic.subscriptions[report.subscription] {
         progress.barrier = topic.transactionAcknowledgements.barrier(of: subscription, stream: stream)
         report.content = .progress(progress)

@@ -20,6 +20,8 @@ package protocol SubscriptionTransport: TopicReplicator {
   var lostPositions: ClosedRange<Position>? { get }
   /// The other region can have no later entry of this log.
   var lastShared: Position { get }
+  /// The other region may use later local positions for messages that this log has lost. Nil once that is ruled out.
+  var unverifiedAfter: Position? { get }
   /// Sends encoded reports on the stream's connection, and returns the encoded replies.
   func send(reports: [[UInt8]]) -> EventLoopFuture<[[UInt8]]>
 }

@@ -56,6 +56,34 @@ private func applied(_ record: ReplicaRecord, onlyForAP: Int64? = nil) -> [Int64
     #expect(applied(acknowledged([stored(1, as: 0, after: nil), stored(4, as: 1, after: nil)])) == [1, 4])
   }
 
+  @Test func aSpanDoesNotCoverWhatARestoreMayHaveLost() {
+    var stamp = OriginStamp(region: "us", incarnation: 1, ledgerID: 8, entryID: 0)
+    (stamp.hasChain, stamp.previousLedgerID, stamp.previousEntryID) = (true, 7, 1)
+    stamp.missing = [MissingEntries(region: "|", ledgerID: 8, entryID: -1)]
+    let record = acknowledged([stored(1, as: 0, after: 0), OriginRun(at: at(1, 9), stamp: stamp, local: eu)])
+    #expect(applied(record) == [1])
+    #expect(record.acknowledged.entries[us]?.contains(at(0, 8)) == true)
+  }
+
+  @Test func localSpansEndWithTheLedgersFromBeforeAStart() {
+    let runs: [OriginRun] = [at(0, 9), at(0, 20), at(0, 30)].map { OriginRun(at: $0, stamp: nil, local: eu) }
+    var record = ReplicaRecord(generation, start: [:], anchor: at(-1, 9))
+    let set = record.translate(runs, through: at(0, 30), local: eu, branchLedger: 15).entries[eu]
+    let probes: [Position] = [at(0, 9), at(1, 9), at(0, 12), at(0, 20), at(0, 25)]
+    let covered: [Bool] = probes.map { set?.contains($0) == true }
+    #expect(covered == [true, false, false, true, true])
+  }
+
+  @Test func aReportSaysWhetherAcknowledgementsWereHeld() {
+    var progress = SubscriptionReport.Progress(generation: generation, start: [:])
+    progress.acknowledged.insert(us, after: at(0), through: at(5))
+    let held = [
+      progress.removeAcknowledgements(of: us, after: at(5)), progress.removeAcknowledgements(of: us, after: at(2)),
+    ]
+    #expect(held == [false, true])
+    #expect(progress.acknowledged.ends == [us: at(2)])
+  }
+
   @Test func theStartAndExpiredEntriesAreNotAcknowledgements() {
     let runs = (Int64(0)...5).map { stored($0, as: $0, after: $0 - 1) }
     #expect(applied(acknowledged(runs, start: [us: at(2)])) == [3, 4, 5])

@@ -59,6 +59,22 @@ extension ChainNotes {
     #expect(chain.notes(Position(ledgerID: 6, entryID: 0), 0) == ["*=1"])
   }
 
+  @Test func aPossibleRestoreIsNotedButExplainsNoWatermarkToARelay() {
+    let last = Position(ledgerID: 6, entryID: 1)
+    var chain = ChainNotes(properties: [:])
+    chain.reading(from: at(0)) { _ in last }
+    var stamp = OriginStamp(
+      region: "us", incarnation: 1, ledgerID: 7, entryID: 0, previousLedgerID: 6, previousEntryID: 1)
+    stamp.hasChain = true
+    stamp.missing = chain.missing(between: last, and: at(0), gaps: ReplicationGaps(), mayBranch: true)
+    #expect(stamp.missing == [MissingEntries(region: "|", ledgerID: 7, entryID: -1)])
+    var scan = RelayScan()
+    scan.last = last
+    let notes = scan.notes(including: stamp)
+    #expect(notes?.missing(between: last, and: at(0)) == stamp.missing)
+    #expect(notes?.explains(Position(ledgerID: 6, entryID: 5)) == false)
+  }
+
   @Test func notesThatDoNotFitBecomeOneForEveryRegion() {
     var chain = ChainNotes(from: 0)
     chain.skip(1, after: 0, for: String(repeating: "r", count: 200))

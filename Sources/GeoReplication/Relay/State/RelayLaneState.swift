@@ -266,7 +266,7 @@ struct RelayLaneState: Sendable {
       viewEnd != nil && (previous == .earliest || place.viewThrough != nil) && (stamp.hasChain || isInView)
     let notes: RelayScan.Notes? = ahead.notes(including: stamp, isCompacted: isCompacted)
     // The destination's last entry must be in this chain, or among the entries that the chain leaves out.
-    let isExplained: Bool = ahead.last >= previous || notes?.last.values.contains { $0 >= previous } == true
+    let isExplained: Bool = ahead.last >= previous || notes?.explains(previous) == true
     guard isExplained, !ahead.anchor.contradicts(place.delivered) else { return halted(.diverged) }
     let isAddressed: Bool = isAddressed(replicateTo)
     let isLeftOut: Bool = transaction?.treatment == .skip

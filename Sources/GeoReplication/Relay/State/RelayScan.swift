@@ -14,6 +14,11 @@ struct RelayScan: Sendable, Equatable {
 
     var unknown: Position { self[MissingEntries.everyRegion] }
 
+    /// Whether the chain may have left out this entry of the origin's log. An entry that a restore has lost is not one.
+    func explains(_ position: Position) -> Bool {
+      last.contains { $0.value >= position && $0.key != MissingEntries.branch }
+    }
+
     mutating func add(_ region: String, _ position: Position) {
       let fits: Bool = last[region] != nil || last.count < Self.maximumCount && region.utf8.count <= 255
       let name: String = fits ? region : MissingEntries.everyRegion
