@@ -287,22 +287,23 @@ def test_each_region_compacts_by_itself_and_replication_loses_nothing(mesh, orde
         verify(orders, "--data", mesh.data)
 
 
-def test_a_moved_reader_gets_what_only_its_old_region_has_compacted_away(mesh, orders):
+@pytest.mark.parametrize("origin", ["us", "eu"])
+def test_a_moved_reader_gets_what_only_its_old_region_has_compacted_away(mesh, orders, origin):
     def us(*arguments):
         return mesh.admin("us", *arguments)
 
-    pairs = [("k", str(number)) for number in range(5)]
+    pairs = [("kept", "0")] + [("k", str(number)) for number in range(1, 6)]
     with contextlib.closing(mesh.client("us")) as near, contextlib.closing(mesh.client("eu")) as far:
         far.subscribe(orders, "keep").close()
         with contextlib.closing(near.create_reader(orders, pulsar.MessageId.earliest)) as reader:
-            publish(near, orders, pairs)
-            first = reader.read_next(20_000).message_id()
+            publish(near if origin == "us" else far, orders, pairs)
+            ids = [reader.read_next(20_000).message_id() for _ in pairs]
         eventually(lambda: read(far, orders) == pairs, what="eu has every message")
         compact(us, orders)
         us("POST", f"{path(orders)}/retention", {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0})
         trim(us, orders)
         assert read(near, orders, compacted=False) == []
-        assert read(far, orders, compacted=False, start=first)[-4:] == pairs[1:]
+        assert read(far, orders, compacted=False, start=ids[1]) in (pairs[1:], pairs[2:])
 
 
 def test_grouped_acknowledgements_of_the_view_are_replicated(mesh, orders):

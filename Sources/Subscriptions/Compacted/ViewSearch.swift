@@ -36,6 +36,26 @@ package struct ViewSearch {
     return vector
   }
 
+  /// For each origin, a position up to which its entries are known to precede `place`. A removed entry may have been on
+  /// either side of `place`, so only the entries that the view still has count.
+  package func vector(certainlyBefore place: Position) async throws -> OriginVector {
+    let (local, watermarks): (OriginKey, OriginVector) = (index.local, index.head.watermarks)
+    var vector: OriginVector = [:]
+    if index.restoredThrough == nil, watermarks[local] != nil {
+      vector[local] = place.preceding
+      if watermarks.count == 1 { return vector }
+    }
+    _ = try await first(from: .earliest, through: place) { run in
+      if run.isNative(to: local) {
+        vector[local] = place.preceding
+      } else {
+        vector[run.origin] = run.first < place ? run.originFirst : run.originFirst.preceding
+      }
+      return false
+    }
+    return vector
+  }
+
   /// The first entry that lies beyond a vector; nil if the view has none.
   package func first(beyond vector: OriginVector) async throws -> Position? {
     guard let end: Position = index.history.viewThrough else { return nil }

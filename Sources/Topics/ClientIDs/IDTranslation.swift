@@ -97,13 +97,10 @@ package struct IDTranslation: Sendable {
     guard let end = topic.history.viewThrough, position <= end,
       ClientMessageIDs.range(of: position) == ClientMessageIDs.range(of: end)
     else { return nil }
-    var search: ViewSearch = ViewSearch(topic.subscriptionSync.requireHost().index)
-    var read: OriginVector = try await search.vector(before: position).filter { !$0.key.isPulsar }
+    let search: ViewSearch = ViewSearch(topic.subscriptionSync.requireHost().index)
+    let place: Position = Position(ledgerID: position.ledgerID, entryID: max(0, position.entryID))
     // The other region may still have the later entries that compaction has removed here.
-    let local = OriginKey(region: topic.localCluster, incarnation: topic.incarnation)
-    read[local] = read[local].map {
-      min($0, Position(ledgerID: position.ledgerID, entryID: max(0, position.entryID) - 1))
-    }
+    let read: OriginVector = try await search.vector(certainlyBefore: place).filter { !$0.key.isPulsar }
     let entry: ReadPosition.Mark? = try await search.origin(ofEntryAt: position).map { .init($0.origin, $0.position) }
     return ReadPosition(
       unread: read.map { ReadPosition.Mark($0.key, $0.value.successor) }.sorted { $0.incarnation < $1.incarnation },
