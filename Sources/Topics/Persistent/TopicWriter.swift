@@ -547,8 +547,10 @@ struct TopicWriter: Sendable {
     let present: ProducerDeduplication.Mark? = topic.writerState.progress.judge.deduplication.mark(of: name)
     var chosen: ProducerDeduplication.Mark?
     if topic.policies.isDeduplicationEnabled {
+      let move: LastMove = LastMove(topic.policies.common.home, topic.policies.common.epochTrail)
       chosen = topic.writerState.progress.judge.mirror.replicated.mark(
-        for: name, arrival, present: present, region: topic.localCluster, incarnation: topic.incarnation, nowMs: nowMs)
+        for: name, arrival, present: present, region: topic.localCluster, incarnation: topic.incarnation, nowMs: nowMs,
+        after: move)
     }
     guard chosen != present else { return }
     topic.writerState.progress.judge.deduplication.replaceMark(of: name, with: chosen)

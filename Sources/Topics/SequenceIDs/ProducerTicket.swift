@@ -9,6 +9,9 @@ struct ProducerTicket: Hashable, Sendable {
   /// How far another region's clock may be ahead.
   private static let skewMs: Int64 = 86_400_000
 
+  /// An ID below this is the lowest one with its digest.
+  static let digestPeriod: Int64 = 4093
+
   /// From the top: the marker, 16 bits of the region, 12 of the sequence ID and 33 of the time.
   let topicEpoch: Int64
 
@@ -39,7 +42,7 @@ struct ProducerTicket: Hashable, Sendable {
     return latest - ((latest - topicEpoch) & Self.timeMask)
   }
 
-  private static func digest(_ sequenceID: Int64) -> Int64 { sequenceID < 0 ? 0 : 1 + sequenceID % 4093 }
+  private static func digest(_ sequenceID: Int64) -> Int64 { sequenceID < 0 ? 0 : 1 + sequenceID % digestPeriod }
 }
 
 /// A digest of one incarnation of a region, short enough to be part of a topic epoch.

@@ -70,7 +70,8 @@ struct ReplicatedSequences: Sendable {
   /// The mark to judge an attaching producer by; nil for none. In doubt it is too low, so that a message is repeated and not lost.
   /// - Parameter present: this region's mark for that name.
   func mark(
-    for name: String, _ arrival: ProducerArrival, present: Mark?, region: String, incarnation: UInt64, nowMs: Int64
+    for name: String, _ arrival: ProducerArrival, present: Mark?, region: String, incarnation: UInt64, nowMs: Int64,
+    after move: LastMove = .unknown
   ) -> Mark? {
     let producer: Producer = producers[name] ?? Producer()
     let newer: Record? = producer.latest.flatMap { $0.storedAtMs > producer.localAtMs ? $0 : nil }
@@ -87,7 +88,13 @@ struct ReplicatedSequences: Sendable {
         return own.mark
       }
       let known: [Int64] = sequenceIDs(of: name) + [present?.sequence ?? -1]
-      return known.filter(ticket.wasJudged).min().map { Mark(sequence: $0) }
+      guard let match = known.filter(ticket.wasJudged).min() else { return nil }
+      // A higher ID with the same digest matches if the ticket's region lacked that ID, and this one lacks the true one.
+      if match < ProducerTicket.digestPeriod || move == .alwaysDrained { return Mark(sequence: match) }
+      // An ID of this region had reached the ticket's region, or it would have been forgotten.
+      guard case .lossless(let previous) = move, match == present?.sequence else { return nil }
+      let origins: [Record] = producer.records.filter { $0.mark.sequence == match }
+      return origins.allSatisfy { $0.tag == ticket.region && $0.region == previous } ? Mark(sequence: match) : nil
     case .moved(let origin):
       return origin == nil || producer.records.contains { $0.tag == origin } ? newer?.mark : nil
     case .unknown:

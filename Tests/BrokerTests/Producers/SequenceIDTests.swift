@@ -1,4 +1,5 @@
 import Bytes
+import Catalog
 import MetadataStore
 import TestSupport
 import Testing
@@ -49,6 +50,42 @@ import Testing
     #expect(mark == nil && issued.region == us && issued.attachedAtMs(nowMs: now) == now)
     let harmless = ProducerTicket(region: us, lastSequenceID: stale, others: [told, stale, stale + 1], nowMs: now)
     #expect(harmless.wasJudged(by: stale))
+  }
+
+  @Test func aDigestCountsOnlyIfNoHigherIDCanHaveMatchedIt() {
+    let high: Int64 = 4093 + 9
+    func chosen(after move: LastMove, origin: String?, isPresent: Bool = true) -> Int64? {
+      var table = ReplicatedSequences()
+      if let origin { table.record("shop", Mark(sequence: high), region: origin, incarnation: 1, storedAtMs: now - 1) }
+      // A producer that was told 9 has the same ticket.
+      return table.mark(
+        for: "shop", ticket("us", told: high), present: isPresent ? Mark(sequence: high) : nil, region: "eu",
+        incarnation: 1, nowMs: now, after: move)?.sequence
+    }
+    for origin: String? in [nil, "us", "ap"] {
+      #expect(chosen(after: .unknown, origin: origin) == nil)
+      #expect(chosen(after: .alwaysDrained, origin: origin) == high)
+      #expect(chosen(after: .lossless(from: "us"), origin: origin, isPresent: false) == nil)
+    }
+    #expect(chosen(after: .lossless(from: "us"), origin: nil) == high)
+    #expect(chosen(after: .lossless(from: "us"), origin: "us") == high)
+    #expect(chosen(after: .lossless(from: "us"), origin: "ap") == nil)
+    #expect(chosen(after: .lossless(from: "ap"), origin: "us") == nil)
+  }
+
+  @Test func theLastMoveFollowsTheFailovers() {
+    var home = NamespaceHome()
+    var trail: EpochTrail?
+    var moves: [LastMove] = [LastMove(home, trail)]
+    for (region, isForced) in [("us", false), ("eu", false), ("us", true), ("eu", false)] {
+      var next = NamespaceHome()
+      (next.epoch, next.region, next.previous) = (home.epoch + 1, region, home.region)
+      if isForced { next.takeover = NamespaceHome.Takeover(regions: ["eu"], lateMessages: .deliver) }
+      trail = EpochTrail.extending(trail, from: home, to: next, in: region)
+      home = next
+      moves.append(LastMove(home, trail))
+    }
+    #expect(moves == [.unknown, .alwaysDrained, .alwaysDrained, .unknown, .lossless(from: "us")])
   }
 
   @Test func aNamesakeInAnotherRegionDoesNotAffectANewOrStayingProducer() {
