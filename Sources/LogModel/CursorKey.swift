@@ -93,6 +93,7 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case historyEntry = "meridian.txn.history.entry"
   case transactionsSent = "meridian.txn.sent"
   case leadingMessages = "meridian.txn.leading"
+  case unjudgedAtMs = "meridian.txn.unjudged"
   /// The region's last watermark that the log did not contain. It proves a delivery, so unlike the lost range it is
   /// dropped when the watermark falls.
   case orphanedLedger = "meridian.orphaned.ledger"

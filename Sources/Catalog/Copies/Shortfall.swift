@@ -46,6 +46,8 @@ package struct Shortfall: Codable, Hashable, Sendable {
   package var isAccepted: Bool = false
   /// The region that published the messages, if the namespace is no longer replicated there.
   package let formerRegion: String?
+  /// With ``Kind/order``: the copy may show void transactions instead. An earlier release takes a new kind for a loss.
+  package var mayBeVoid: Bool?
   /// The region that has the deleted topic, if a restore from an older copy may have brought it back there.
   package var restoredRegion: String?
 

@@ -69,7 +69,12 @@ package struct CopyRules {
 
   /// A warning that lasts as long as its messages.
   package var disorder: Shortfall? {
-    earlier.flatMap { $0.kind == .order && $0.last.map(isRetained) == true ? $0 : nil }
+    if let sentAtMs = theirs.unjudgedAtMs, let sinceMs = own?.retainsSinceMs, sinceMs &- Self.slackMs <= sentAtMs {
+      var warning = Shortfall(.order, in: theirs.topic, last: .init(ledgerID: -1, entryID: -1, storedAtMs: sentAtMs))
+      warning.mayBeVoid = true
+      return warning
+    }
+    return earlier.flatMap { $0.kind == .order && $0.mayBeVoid == nil && $0.last.map(isRetained) == true ? $0 : nil }
   }
 
   package var mayLackKeys: Bool { isStandby && theirs.keys == .compacted && own?.keys ?? .compacted != .compacted }

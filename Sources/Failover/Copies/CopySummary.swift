@@ -54,6 +54,8 @@ package struct CopySummary: Codable, Sendable {
   package var knowsCopy: Bool = false
   /// When this region noticed that it was restored, if it has begun no ledger of the topic since.
   package var restoredAtMs: Int64?
+  /// When the other region was last sent a commit that may be void, without the active region's verdict.
+  package var unjudgedAtMs: Int64?
   package var keys: FailoverFacts.Keys?
   /// The age and the size at which its policies discard a backlog.
   package var expiryMs: Int64?

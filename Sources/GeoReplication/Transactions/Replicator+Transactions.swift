@@ -61,7 +61,13 @@ extension Replicator: TransactionCarrier {
     else { return verdict }
     entry.isOld = facts.storedAtMs < WallClock.nowMs() - TransactionRule.oldAfterMs
     switch sender.treat(entry, facts, after: state.lastRead, by: transactionRule, in: topic) {
-    case .sendPlain: return verdict
+    case .sendPlain:
+      // Only a refill asks for the active region's verdicts.
+      if entry.isAtomic, refillID == nil, topic.mayBeVoidElsewhere(epoch: header.brokerEntryMetadata?.publishEpoch ?? 0)
+      {
+        noteUnjudged(atMs: WallClock.nowMs())
+      }
+      return verdict
     case .sendWithID:
       var facts: ReplicatorState.EntryFacts = facts
       facts.keepsTransaction = true
@@ -69,6 +75,15 @@ extension Replicator: TransactionCarrier {
     case .skip: return .skip(facts)
     case .wait, .waitForPeer: return .held(facts)
     }
+  }
+
+  /// The audit reports it from the cursor.
+  private func noteUnjudged(atMs: Int64?) {
+    let isChange: Bool = (transactions?.sent.unjudgedAtMs == nil) != (atMs == nil)
+    transactions?.sent.unjudgedAtMs = atMs
+    guard isChange else { return }
+    saveProperties()
+    flushProperties()
   }
 
   /// Whether the next entry is known to wait. If a wait has ended, the replicator reads on.
@@ -90,6 +105,7 @@ extension Replicator: TransactionCarrier {
     // A region that has never stored an entry is only behind, and gets its backlog in the way that other topics send theirs.
     let startsAnew: Bool = isRebuilt || isEmpty && incarnation != nil && state.lastStored != nil
     if startsAnew { beginHistory() }
+    if isRebuilt || isEmpty && incarnation != nil { noteUnjudged(atMs: nil) }
   }
 
   /// What was decided before a region began to support transactions goes on as it began.

@@ -15,17 +15,21 @@ struct SentTransactions: Sendable, Equatable {
   private(set) var historyThrough: Position = .earliest
   /// How many of the topic's first local messages no region gets from this replicator.
   private(set) var leadingMessages: UInt64 = 0
+  /// When the region's copy last got a plain message of a commit that may be void in the active region.
+  var unjudgedAtMs: Int64?
   private var last: Last?
 
   init(properties: [String: Int64] = [:]) {
     historyThrough = properties[.historyLedger, .historyEntry] ?? .earliest
     leadingMessages = UInt64(clamping: properties[.leadingMessages] ?? 0)
+    unjudgedAtMs = properties[.unjudgedAtMs]
     last = properties[.transactionsSent].flatMap(Last.init)
   }
 
   func write(into properties: inout [String: Int64]) {
     properties[.historyLedger, .historyEntry] = historyThrough > .earliest ? historyThrough : nil
     properties[.leadingMessages] = leadingMessages > 0 ? Int64(clamping: leadingMessages) : nil
+    properties[.unjudgedAtMs] = unjudgedAtMs
     properties[.transactionsSent] = last?.rawValue
   }
 

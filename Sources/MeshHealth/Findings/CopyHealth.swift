@@ -8,6 +8,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let count: Int
     let examples: [TopicName]
     var formerRegions: [String]?
+    var mayBeVoid: Bool?
     /// As in ``Shortfall``.
     var restoredRegion: String?
 
@@ -36,8 +37,9 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     (isInDoubt, isRestored, awaits) = (record.isInDoubt, record.isRestored, record.awaits)
     unlisted = record.shortfalls.values.map(\.openUnlisted).max() ?? 0
     var found: [Group] = Shortfall.Kind.allCases.compactMap { kind in
-      Self.group(open.filter { $0.kind == kind && $0.restoredRegion == nil })
+      Self.group(open.filter { $0.kind == kind && $0.restoredRegion == nil && $0.mayBeVoid == nil })
     }
+    if let group = Self.group(open.filter { $0.mayBeVoid != nil }) { found.append(group) }
     for restored in Set(open.compactMap(\.restoredRegion)).sorted() {
       if let group = Self.group(open.filter { $0.restoredRegion == restored }) { found.append(group) }
     }
@@ -50,7 +52,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let former: [String] = Set(alike.compactMap(\.formerRegion)).sorted()
     return Group(
       kind: first.kind, count: topics.count, examples: Array(topics.prefix(mostExamples)),
-      formerRegions: former.isEmpty ? nil : former, restoredRegion: first.restoredRegion)
+      formerRegions: former.isEmpty ? nil : former, mayBeVoid: first.mayBeVoid, restoredRegion: first.restoredRegion)
   }
 
   private init(refused namespace: NamespaceName, in region: String, from source: String) {
@@ -143,17 +145,21 @@ package struct CopyHealth: Codable, Sendable, Equatable {
         .discards,
         "has discarded a backlog that an active region still has, so consumers would skip messages of \(topics) after a failover",
         remedy: "Correct its TTL and backlog quota. Then let the consumers catch up, or run \(replace).")
+    case .order where group.mayBeVoid == true:
+      finding(
+        .order, "may show void transactions in \(topics), whose history came from a formerly active region",
+        remedy: "Run \(replace).", headline: "may show void transactions of \(namespace)")
     case .order:
       finding(
         .order, "has got a lost region's messages of \(topics) after newer ones, so its order differs",
-        remedy: "Run \(replace).")
+        remedy: "Run \(replace).", headline: "has messages of \(namespace) out of order")
     case .keys:
       finding(
         .discards, "may lack keys of \(topics), which it has trimmed without compaction", remedy: "Run \(replace).")
     }
   }
 
-  private func finding(_ code: Finding.Code, _ text: String, remedy: String) -> Finding {
+  private func finding(_ code: Finding.Code, _ text: String, remedy: String, headline: String? = nil) -> Finding {
     let isRollback: Bool = isRestored && code == .doubt
     let accept: String = " To accept this: `meridian accept-loss \(region) --copy \(namespace)`."
     return Finding(
@@ -161,8 +167,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
       of: .init(region: region, to: region, namespace: "\(namespace)"),
       "\(region) \(isRollback ? "was restored from an older copy, and " : "")\(text)",
       remedy: refuses == nil ? remedy + accept : remedy,
-      headline: code == .order
-        ? "\(region) has messages of \(namespace) out of order" : "\(region) may lack messages of \(namespace)")
+      headline: "\(region) " + (headline ?? "may lack messages of \(namespace)"))
   }
 }
 

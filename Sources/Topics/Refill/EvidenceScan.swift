@@ -88,9 +88,13 @@ struct EvidenceScan: Sendable {
     }
     guard entry.origin == nil else { return }
     let watermark: Position? = end(in: active?.watermarks)
+    // A cut says nothing about the failovers before its own.
+    let hasCut: Bool = end(in: active?.cuts) != nil && entry.epoch + 1 == lastUndrainedEpoch
+    let mayLackTrace: Bool =
+      active == nil || watermark == nil && position > backlog.after || active?.isTrimmed == true && !hasCut
     if backlog.gaps.isSkipped(position) || position > max(backlog.after, watermark ?? .latest) {
       evidence.voided.insert(entry.id)
-    } else if active == nil || watermark == nil && position > backlog.after, evidence.unconfirmed.last != entry.id {
+    } else if mayLackTrace, evidence.unconfirmed.last != entry.id {
       evidence.unconfirmed.append(entry.id)
     }
   }

@@ -70,6 +70,7 @@ package struct TopicVerdicts: Sendable {
     var standing: TransactionEvidence.Standing = TransactionEvidence.Standing()
     standing.hasTransactions = topic.transactions.isUsed
     standing.followsForcedFailover = topic.transactions.isUsed && topic.lastUndrainedEpoch > 0
+    if topic.log.trimmedThrough > .earliest { standing.isTrimmed = true }
     standing.hasSkips = topic.inboundGaps.values.contains { $0.records.contains { $0.reason == .skipped } }
     for (origin, last) in topic.watermarks where last > OriginPosition.none {
       let position: Position = Position(ledgerID: last.ledgerID, entryID: last.entryID)

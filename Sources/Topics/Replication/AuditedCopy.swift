@@ -74,6 +74,7 @@ package struct AuditedCopy: Sendable {
     {
       (summary.confirmed, summary.allowsDeletion) = (sent[.storedLedger, .storedEntry], sent[.rested] == 1)
       summary.knowsCopy = true
+      summary.unjudgedAtMs = sent[.unjudgedAtMs]
     }
     for (origin, last) in origins.persisted
     where last > OriginPosition.none && origin != peer && origin != local && !origin.isPulsar {

@@ -42,6 +42,11 @@ extension Topic {
       + "not enabled in \(lacking.joined(separator: ", ")): upgrade and set transactionCoordinatorEnabled=true there"
   }
 
+  /// Whether a transaction that this region has committed in that epoch may be void in the active region.
+  package func mayBeVoidElsewhere(epoch: Int) -> Bool {
+    epoch < lastUndrainedEpoch && sharedPolicies.value.common.home?.region != localCluster
+  }
+
   /// The end of what a region that starts now gets as history: it precedes every entry of an undecided transaction.
   /// Nil if the log has had no transactions.
   package var transactionHistoryEnd: Position? {

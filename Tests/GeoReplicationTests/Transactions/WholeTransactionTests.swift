@@ -1,6 +1,7 @@
 import Access
 import EventLoops
 import PulsarWire
+import Statistics
 import TestSupport
 import Testing
 import TopicLog
@@ -165,6 +166,43 @@ import Transactions
       outcome: .void, isImmediate: true, participants: [:], entries: 0, first: .earliest)
     try scan.add(TransactionEntry(id: id, content: .record(.marker(marker))), at: .earliest, .committed(isAtomic: true))
     #expect(scan.result.voided == (peers == 1 ? [id] : []))
+  }
+
+  @Test func historyWithoutVerdictsIsReportedUntilItIsReplaced() async throws {
+    try await withMesh(GeoMesh.triangle) { mesh in
+      try await diverge(mesh)
+      let home = mesh["eu"].broker.resolver.home(of: mesh.namespace)
+      try await mesh.rebuild("ap") { $0.home = home }
+      await eventually { (try? await warned(mesh)) == [a, b] }
+      await expect(["kept-0", "void-0"], in: mesh["ap"])
+      for topic in [a, b] { try await mesh.refill("ap", topic: topic, replaces: true) }
+      await expect(["kept-0"], in: mesh["ap"])
+      await eventually { (try? await warned(mesh)) == [] }
+    }
+  }
+
+  /// The topics in which an audit by `us` finds that `ap` may show void transactions.
+  private func warned(_ mesh: GeoMesh) async throws -> [TopicName] {
+    var pass = CopyPass(of: mesh.namespace, in: "ap", by: mesh["us"].broker)
+    _ = await pass.run()
+    let record: CopyRecord? = try await mesh["ap"].broker.policies.policies(for: mesh.namespace).copyRecord
+    let open: [Shortfall] = record?.shortfalls["us"]?.open ?? []
+    return open.filter { $0.mayBeVoid == true }.map(\.topic).sorted()
+  }
+
+  @Test(arguments: [(true, false, 2, true), (true, true, 2, false), (true, true, 3, true), (false, false, 2, false)])
+  func aTrimmedActiveRegionProvesACommitOnlyByItsCut(isTrimmed: Bool, hasCut: Bool, epoch: Int, isSuspect: Bool) throws
+  {
+    let (id, position) = (TransactionID(coordinator: 0, number: 1), Position(ledgerID: 5, entryID: 1))
+    var active = TransactionEvidence.Standing()
+    active.watermarks = [RefillTopic.Origin(region: "us", incarnation: 1, position: position)]
+    active.cuts = hasCut ? active.watermarks : []
+    active.isTrimmed = isTrimmed
+    var scan = EvidenceScan(
+      .suspects(active: active), local: OriginKey(region: "us", incarnation: 1), lastUndrainedEpoch: epoch,
+      backlog: EvidenceScan.Backlog(after: position, gaps: ReplicationGaps()), peers: 2)
+    try scan.add(TransactionEntry(id: id, content: .messages(1), epoch: 1), at: position, .committed(isAtomic: true))
+    #expect(scan.result.unconfirmed == (isSuspect ? [id] : []) && scan.result.voided.isEmpty)
   }
 
   @Test func withoutTheActiveRegionARefillNeedsPermission() async throws {

@@ -143,13 +143,22 @@ final class StoryOperator: @unchecked Sendable {
   // MARK: Regions
 
   func refill(_ target: String, replacing topic: TopicName? = nil) throws {
+    let trims: Bool = story.has(.trimming)
     try admin.complete("refill \(target)") { [stage] regions in
-      var request: RefillRequest = RefillRequest(Self.namespace)
-      (request.topic, request.options.replaces) = (topic, topic != nil)
-      var operation: RefillOperation = RefillOperation(request, of: target, in: regions)
-      operation.stallTimeout = .seconds(15)
-      let notes: [String] = try await operation.run { stage.note("OPERATOR: \($0)") }
-      stage.note("OPERATOR: \(notes)")
+      for allowsLoss in [false, true] {
+        var request: RefillRequest = RefillRequest(Self.namespace)
+        (request.topic, request.options.replaces, request.options.allowsLoss) = (topic, topic != nil, allowsLoss)
+        var operation: RefillOperation = RefillOperation(request, of: target, in: regions)
+        operation.stallTimeout = .seconds(15)
+        do {
+          let notes: [String] = try await operation.run { stage.note("OPERATOR: \($0)") }
+          stage.note("OPERATOR: \(notes)")
+          break
+        } catch {
+          // The active region has trimmed the evidence.
+          guard trims, !allowsLoss, "\(error)".contains("verdict is unknown") else { throw error }
+        }
+      }
     }
   }
 

@@ -20,6 +20,8 @@ package struct TransactionEvidence: Codable, Hashable, Sendable {
     package var followsForcedFailover: Bool = false
     /// Whether another region has skipped entries for it.
     package var hasSkips: Bool = false
+    /// True if its log no longer shows all that it has hidden.
+    package var isTrimmed: Bool?
     package var watermarks: [RefillTopic.Origin] = []
     /// The watermarks of the lost regions when this one took over.
     package var cuts: [RefillTopic.Origin] = []
