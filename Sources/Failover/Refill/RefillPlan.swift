@@ -41,6 +41,7 @@ package struct RefillPlan: Sendable {
   /// Whether the target orders all origins by their failover epochs, in which its own history need not come first.
   private let mergesEpochs: Bool
   private let isTargetProtected: Bool
+  private let partitioningConflict: PartitioningConflict?
 
   /// - Parameter state: the target's.
   init(
@@ -55,6 +56,7 @@ package struct RefillPlan: Sendable {
     topics = copies.filter { topic in
       topic.sources.values.contains { !$0.excludesTarget || $0.watermarks.contains { $0.region == order.region } }
     }
+    partitioningConflict = PartitioningConflict(own: copies.filter { $0.target != nil }.map(\.name), sent: topics)
   }
 
   func following(_ verdicts: RefillVerdicts) -> RefillPlan {
@@ -88,6 +90,7 @@ package struct RefillPlan: Sendable {
         + "published to it earlier cannot be restored"
     }
     guard needsPreparation else { return nil }
+    if let partitioningConflict { return partitioningConflict.refusal(in: target) }
     if replaces, isTargetProtected {
       return
         "--replace would delete the copy in \(target), where the namespace is protected. A superuser must first run "

@@ -50,6 +50,22 @@ import TopicLog
     #expect(plan.refusal?.hasSuffix("add --allow-loss") == (allowsLoss ? nil : true))
   }
 
+  @Test(arguments: [false, true]) func aCopyThatIsPartitionedOnOneSideIsRefused(inTarget: Bool) throws {
+    let whole: TopicName = try GeoPair.topic("t")
+    var own = RefillPlan.Copies(inTarget ? whole.partition(0) : whole)
+    var sent = RefillPlan.Copies(inTarget ? whole : whole.partition(0))
+    (own.target, sent.sources["eu"]) = (RefillTopic(), RefillTopic())
+    func refusal(_ copies: [RefillPlan.Copies]) -> String? {
+      var options = RefillPlan.Options()
+      options.replaces = true
+      let order = RefillOrder(id: 1, region: "us", sources: ["eu"], topic: whole.description)
+      return RefillPlan(order, copies, target: RefillState(incarnation: 1), RefillSenders(), options).refusal
+    }
+    let verb: String = inTarget ? "delete-partitioned-topic" : "delete"
+    #expect(refusal([own, sent])?.contains("`meridian topics \(verb) \(whole) --force --context us`") == true)
+    #expect(refusal([sent]) == nil)
+  }
+
   @Test func aPlanNamesTheTopicsThatEverySourceHasTrimmed() throws {
     var (copies, source) = (RefillPlan.Copies(try GeoPair.topic("t")), RefillTopic())
     source.end = .init(ledgerID: 1, entryID: 9)
