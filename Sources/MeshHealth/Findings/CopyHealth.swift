@@ -161,12 +161,16 @@ package struct CopyHealth: Codable, Sendable, Equatable {
 
   private func finding(_ code: Finding.Code, _ text: String, remedy: String, headline: String? = nil) -> Finding {
     let isRollback: Bool = isRestored && code == .doubt
+    let skips: String =
+      isRollback
+      ? " Replicated subscriptions may have skipped messages that were published in \(region) since the restore: "
+        + "after the repair, move them back with `meridian topics reset-cursor` and --time." : ""
     let accept: String = " To accept this: `meridian accept-loss \(region) --copy \(namespace)`."
     return Finding(
       code, isRollback && isActive ? .critical : .warning,
       of: .init(region: region, to: region, namespace: "\(namespace)"),
       "\(region) \(isRollback ? "was restored from an older copy, and " : "")\(text)",
-      remedy: refuses == nil ? remedy + accept : remedy,
+      remedy: refuses == nil ? remedy + skips + accept : remedy,
       headline: "\(region) " + (headline ?? "may lack messages of \(namespace)"))
   }
 }
