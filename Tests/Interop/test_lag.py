@@ -235,13 +235,16 @@ def test_a_lost_and_then_rebuilt_region_is_not_ok_until_the_loss_is_accepted(reg
     until(lambda document: losses(document) == missing and document["verdict"] == "WARN", *at(us))
     assert "lost messages" in [finding["check"] for finding in doctor(*at(us)) if finding["status"] == "fail"]
 
-    assert "--confirm us" in meridian("accept-loss", "us", *at(eu)).stderr
+    accept = ("accept-loss", "us", "--missing-in=ap")
+    refusal = meridian("accept-loss", "us", "--confirm=us", *at(eu)).stderr
+    assert "meridian replication refill acme/orders --region ap" in refusal and "--lost" not in refusal
+    assert "--confirm us" in meridian(*accept, *at(eu)).stderr
     assert "no message loss" in meridian("accept-loss", "eu", "--confirm=eu", *at(eu)).stderr
-    assert "403" in meridian("accept-loss", "us", "--confirm=us", *at(eu), role="watcher").stderr
+    assert "403" in meridian(*accept, "--confirm=us", *at(eu), role="watcher").stderr
     running = {"origin": {"region": "us", "incarnation": us.get("/meridian/v1/lag").json()["incarnation"]}}
     url = f"{us.admin_url}/meridian/v1/mesh/accepted-losses"
     assert requests.post(url, json=running | {"throughMs": 1}, headers=bearer(token("root"))).status_code == 409
-    assert meridian("accept-loss", "us", "--confirm=us", *at(eu)).returncode == 0
+    assert meridian(*accept, "--confirm=us", *at(eu)).returncode == 0
     accepted = "accepted message loss from region us"
     eventually(lambda: any(accepted in line.get("detail", "") for line in eu.audited(role="root")))
     eu.kill()

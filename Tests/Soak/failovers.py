@@ -79,7 +79,8 @@ class Failovers:
         for namespace, outcome in outcomes.items():
             output = self._deployment.repeat(f"replication refill {namespace} --region {region.name} --yes")
             assert outcome in output, output
-        self._deployment.repeat(f"accept-loss {region.name} --confirm {region.name}")
+        survivors = ",".join(region.peers)
+        self._deployment.repeat(f"accept-loss {region.name} --missing-in {survivors} --confirm {region.name}")
 
     def _move(self, target, options=""):
         self._active = target

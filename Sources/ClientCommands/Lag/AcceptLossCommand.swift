@@ -2,6 +2,7 @@ import AdminClient
 import Catalog
 import Commands
 import MeshHealth
+import MeshOperations
 
 /// `meridian accept-loss`: records that the missing messages of a lost region, or of a link's gaps, will not be restored.
 struct AcceptLossCommand: AsyncParsableCommand {
@@ -12,7 +13,8 @@ struct AcceptLossCommand: AsyncParsableCommand {
       `meridian lag` and `meridian doctor` report such messages until they expire or the loss is accepted. This \
       command deletes \
       nothing. It requires superuser permission. Each reachable region records the acceptance in its metadata and \
-      audit log, and passes it on to the other regions.
+      audit log, and passes it on to the other regions. It refuses while another region lacks messages that a refill \
+      can restore, unless --missing-in names that region.
 
       With --link, it accepts the gaps that the link has now; a gap that is added or grows later is reported again. \
       Either end of the link can record this. Gaps that a command caused, such as a skip, are accepted already.
@@ -32,6 +34,10 @@ struct AcceptLossCommand: AsyncParsableCommand {
     help: ArgumentHelp(
       "Accept that the region's own copy of this namespace may lack messages.", valueName: "tenant/namespace"))
   var copy: String?
+  @Option(
+    help: ArgumentHelp(
+      "Also accept that these other regions lack messages that a refill can restore.", valueName: "names"))
+  var missingIn: [String] = []
   @OptionGroup var regions: MeshOptions
   @OptionGroup var timeout: RegionTimeout
   @OptionGroup var confirmation: Confirmation
@@ -40,6 +46,9 @@ struct AcceptLossCommand: AsyncParsableCommand {
     guard (region == nil) != (link == nil) else { throw ValidationError("specify either <region> or --link") }
     guard namespace == nil || link != nil else { throw ValidationError("--namespace requires --link") }
     guard copy == nil || region != nil else { throw ValidationError("--copy requires <region>") }
+    guard missingIn.isEmpty || link == nil && copy == nil else {
+      throw ValidationError("--missing-in cannot be used with --link or --copy")
+    }
     let copied: NamespaceName? = try copy.map { try NamespaceName($0) }
     let name: LinkName? = try link.map { text in
       guard let name = LinkName(text, allowsLoop: true) else {
@@ -109,8 +118,15 @@ struct AcceptLossCommand: AsyncParsableCommand {
       }
       return Output.note("Nothing to accept: no message loss is reported for region \(region). For gaps, use --link.\n")
     }
+    let losses: [MessageLoss] = view.losses
+    let refusal: [String] = MessageLoss.refusal(toAccept: region, missingIn: Arguments.items(missingIn), among: losses)
+    guard refusal.isEmpty else { throw MeshError(lines: refusal) }
     ChangedRegions.announce(reached.map { ($0.region.name, $0.region.adminUrl) })
-    for loss in view.losses where loss.origin == region { print("\(loss.description).") }
+    for loss in losses where loss.origin == region { print("\(loss.description).") }
+    for name in view.members.filter({ !$0.region.isCurrent }).map(\.region.name) where name != region {
+      print(
+        "Warning: \(name) does not report, so this also accepts what it lacks. If it returns, run `meridian verify`.")
+    }
     try confirmation.require(region, "The missing messages from \(region) will not be reported again")
     let stored: String = try await store(acceptances, at: "accepted-losses", in: reached, mesh)
     print("Accepted the loss of messages from \(region). The acceptance is recorded in \(stored).")

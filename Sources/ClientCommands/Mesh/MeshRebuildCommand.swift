@@ -77,10 +77,20 @@ struct MeshRebuildCommand: AsyncParsableCommand {
       case .refill(let step): meter.withLockedValue { $0.show(step) }
       }
     }
-    say(conclusion(of: plan, hasNotes: hasNotes.withLockedValue { $0 }))
+    let repairs: [String] = await survivorRepairs(after: plan)
+    say(conclusion(of: plan, repairs: repairs, hasNotes: hasNotes.withLockedValue { $0 }))
   }
 
-  private func conclusion(of plan: RebuildPlan, hasNotes: Bool) -> [String] {
+  /// The survivors can have received different amounts from the old region, and the rebuild refills none of them.
+  private func survivorRepairs(after plan: RebuildPlan) async -> [String] {
+    let regions: [RegionClient] = plan.survivors + [plan.region]
+    let mesh: MeshClient = MeshClient(regions.map(\.endpoint), timeout: .seconds(5))
+    defer { mesh.close() }
+    let view: MeshView = await mesh.collector().view(nowMs: Clock.nowMs)
+    return MessageLoss.repairs(of: view.losses.filter { $0.missingIn != plan.region.name })
+  }
+
+  private func conclusion(of plan: RebuildPlan, repairs: [String], hasNotes: Bool) -> [String] {
     let name: String = plan.region.name
     let moved: [String] = plan.namespaces.filter { ($0.activeRegion ?? name) != name }.map { "\($0.name)" }
     let count: String = Humanize.counted(plan.namespaces.count, "namespace")
@@ -89,7 +99,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     lines += Arguments.items(without).map {
       "Warning: \(name) lacks the messages of \($0) until \($0) returns. If it will not, repeat this with --lost \($0)."
     }
-    lines += lossWarning(of: plan)
+    lines += lossWarning(of: plan) + repairs
     lines.append("To check the mesh: meridian lag --until-ok")
     lines.append("To see what still differs from the file, run `meridian mesh apply` with --dry-run.")
     return lines

@@ -16,6 +16,8 @@ package struct BlockedRelay: Codable, Sendable, Equatable {
   /// One of them, and why it is blocked.
   package var topic: String
   package var reason: String
+  /// As in ``MessageLoss``. Only a ``MeshView`` sets it.
+  package var isOriginRunning: Bool?
 
   /// Nil unless the relay is blocked.
   package init?(_ stats: RelayStats, of topic: TopicName, in region: String) {
@@ -39,17 +41,21 @@ package struct BlockedRelay: Codable, Sendable, Equatable {
   }
 
   var remedy: String {
-    "If \(origin) will not return, run: \(MessageLoss.refillCommand(namespace, region: to, origin: origin))"
+    let isLost: Bool = isOriginRunning != true
+    let refill: String = MessageLoss.refillCommand(namespace, region: to, lost: isLost ? origin : nil)
+    return isLost ? "If \(origin) will not return, run: \(refill)" : "To copy the messages, run: \(refill)"
   }
 }
 
 extension MeshView {
   /// The blocked relays of lost origins. A running origin reports its own backlog, and may have another path.
   var blockedRelays: [BlockedRelay] {
-    let all: [BlockedRelay] = currentStatuses.flatMap { $0.blockedRelays ?? [] }
+    var all: [BlockedRelay] = currentStatuses.flatMap { $0.blockedRelays ?? [] }
     guard !all.isEmpty else { return [] }
+    let running: Set<String> = Set(currentStatuses.map(\.region))
+    for index in all.indices where running.contains(all[index].origin) { all[index].isOriginRunning = true }
     let lost: Set<String> = Set(losses.map(\.origin))
-    let settled: Set<String> = Set(currentStatuses.map(\.region) + acceptedLosses.map(\.origin.region))
+    let settled: Set<String> = running.union(acceptedLosses.map(\.origin.region))
     // No relay returns messages to their origin. That is a loss, which has its own finding.
     return all.filter { $0.origin != $0.to && (lost.contains($0.origin) || !settled.contains($0.origin)) }
   }

@@ -22,6 +22,8 @@ package struct MessageLoss: Codable, Sendable, Equatable {
   package var isRelayed: Bool?
   /// True if the difference can only be in partitions that the reports do not list. It stops no failover.
   package var isUnconfirmed: Bool?
+  /// True if the origin runs again, under another incarnation.
+  package var isOriginRunning: Bool?
 
   var originID: OriginID { OriginID(region: origin, incarnation: incarnation) }
 
@@ -38,15 +40,43 @@ package struct MessageLoss: Codable, Sendable, Equatable {
   }
 
   var remedy: String {
-    let refill: String = Self.refillCommand(namespace, region: missingIn, origin: origin)
     let start: String =
       isRelayed == true
       ? "Relays deliver these messages while a path is up. If they stay missing" : "To copy the messages"
     return "\(start), run `\(refill)`. To accept the loss, run: meridian accept-loss \(origin)"
+      + (missingIn == origin ? "" : " --missing-in \(missingIn)")
   }
 
-  static func refillCommand(_ namespace: String, region: String, origin: String) -> String {
-    "meridian replication refill \(namespace) --region \(region)" + (origin == region ? "" : " --lost \(origin)")
+  private var refill: String {
+    Self.refillCommand(
+      namespace, region: missingIn, lost: missingIn == origin || isOriginRunning == true ? nil : origin)
+  }
+
+  /// - Parameter lost: a refill refuses a region that answers.
+  static func refillCommand(_ namespace: String, region: String, lost: String?) -> String {
+    "meridian replication refill \(namespace) --region \(region)" + (lost.map { " --lost \($0)" } ?? "")
+  }
+
+  /// For each refill that the losses need: what is missing, and the command.
+  package static func repairs(of losses: [MessageLoss]) -> [String] {
+    var seen: Set<String> = []
+    return losses.filter { seen.insert($0.refill).inserted }.flatMap { loss -> [String] in
+      ["\(loss.description).", "To copy them, run: \(loss.refill)"]
+    }
+  }
+
+  /// Why the origin's loss must not be accepted; empty if it may. An acceptance covers every region's copy.
+  /// - Parameter named: the regions other than the origin whose missing messages the operator gives up.
+  package static func refusal(toAccept origin: String, missingIn named: [String], among losses: [MessageLoss])
+    -> [String]
+  {
+    let others: [MessageLoss] = losses.filter { $0.origin == origin && $0.missingIn != origin }
+    let open: [MessageLoss] = others.filter { !named.contains($0.missingIn) }
+    guard !open.isEmpty else { return [] }
+    let all: String = Set(others.map(\.missingIn)).sorted().joined(separator: ",")
+    let head: String = "nothing was accepted, because a refill can still restore messages of \(origin):"
+    let tail: String = "Then repeat this command. To go on without these messages, add --missing-in \(all)."
+    return [head] + repairs(of: open) + [tail]
   }
 }
 
@@ -110,6 +140,9 @@ struct LossDetector {
         loss.isUnconfirmed = true
         losses.append(loss)
       }
+    }
+    if successor != nil {
+      for index in losses.indices { losses[index].isOriginRunning = true }
     }
     return losses
   }

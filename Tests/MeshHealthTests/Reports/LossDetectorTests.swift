@@ -41,6 +41,21 @@ import Testing
     #expect(found(eu, survivor("ap", Fixture.holding(.silent, entry: 9))).isEmpty)
   }
 
+  @Test(arguments: [false, true]) func aSurvivorsShortfallIsRefilledOrAcceptedByName(isRebuilt: Bool) throws {
+    let state: OriginHolding.State = isRebuilt ? .replaced : .silent
+    var statuses: [RegionStatus] = [
+      survivor("eu", Fixture.holding(state, entry: 9, missing: ["ap": 5, "us": 0])),
+      survivor("ap", Fixture.holding(state, entry: 4, missing: ["us": 0]), completeThroughMs: 104_500),
+    ]
+    if isRebuilt { statuses.append(Fixture.status("us", incarnation: 2)) }
+    let losses: [MessageLoss] = LossDetector(current: statuses, accepted: []).losses
+    let loss: MessageLoss = try #require(losses.first)
+    let refill: String = "meridian replication refill \(loss.namespace) --region ap" + (isRebuilt ? "" : " --lost us")
+    #expect(Remedy(loss.remedy).commands == [refill, "meridian accept-loss us --missing-in ap"])
+    #expect(MessageLoss.refusal(toAccept: "us", missingIn: [], among: losses).contains("To copy them, run: \(refill)"))
+    #expect(MessageLoss.refusal(toAccept: "us", missingIn: ["ap"], among: losses).isEmpty)
+  }
+
   @Test func aDifferenceInAnUnlistedPartitionIsReported() {
     func status(_ name: String, entry: Int64, completeThroughMs: Int64) -> RegionStatus {
       var holding = Fixture.holding(.silent, entry: entry)
