@@ -451,3 +451,21 @@ def test_the_earlier_release_stores_a_policy_and_then_refuses_the_offloaded_topi
 
         assert read(region.start(), topic, len(payloads)) == payloads
         assert all(file.read_bytes() == content for file, content in objects.items())
+
+
+def test_a_refill_does_not_replace_the_only_readable_copy(sites, tmp_path):
+    us, eu, topic = sites.us, sites.eu, "damaged/ns/t"
+    sites.run("replication", "enable", "damaged/ns", "--regions=us,eu", "--retention=1d")
+    us.admin("PUT", f"persistent/{topic}")
+    us.admin("POST", f"persistent/{topic}/offloadPolicies", directory_policy(tmp_path) | AT_ONCE)
+    payloads = publish(us, topic)
+    assert read(eu, topic, len(payloads)) == payloads
+    wait_until_only_offloaded(us, topic)
+    us.admin("PUT", f"persistent/{topic}/unload")
+    sorted(tmp_path.rglob("*.ledger"))[1].unlink()
+
+    refill = ("replication", "refill", topic, "--replace", "--yes", "--max-stall=10s")
+    assert "us cannot read its copy" in " ".join(sites.run(*refill, "--region=eu", "--allow-loss", code=1).split())
+    assert read(eu, topic, len(payloads)) == payloads
+    sites.run(*refill, "--region=us")
+    assert read(us, topic, len(payloads)) == payloads

@@ -28,6 +28,7 @@ struct RefillMeter: Sendable {
   private func line(_ progress: RefillCoordinator.Progress) -> String {
     let label: String =
       switch progress.phase {
+      case .reading: "Reading the sources"
       case .draining: "Draining the old copy"
       case .history: "Restoring history"
       case .messages: "Catching up"

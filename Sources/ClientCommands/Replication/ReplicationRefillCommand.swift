@@ -46,7 +46,8 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   var rate: SizeArgument?
   @Flag(help: "Admit producers during the refill. Their messages are stored before older ones.")
   var allowProducers: Bool = false
-  @Flag(help: "Delete the region's copy of the topic first, once its own messages are replicated.")
+  @Flag(
+    help: "Delete the region's copy of the topic first, once its own messages are replicated and the sources are read.")
   var replace: Bool = false
   @Flag(help: "Do not create the sources' unreplicated subscriptions in the region.")
   var replicatedSubscriptionsOnly: Bool = false

@@ -5,6 +5,8 @@ import EventLoops
 package struct RefillCoordinator: Sendable {
   package struct Progress: Sendable {
     package enum Phase: Hashable, Sendable {
+      /// The sources show that they can read their copies.
+      case reading
       /// The copy that is about to be replaced sends its own messages.
       case draining
       /// Only the target's history and that of lost regions are sent.
@@ -257,5 +259,11 @@ package struct RefillCoordinator: Sendable {
       do { return try await call() } catch { guard .now() < deadline else { throw error } }
       try await pause(for: .milliseconds(250))
     }
+  }
+}
+
+extension RefillCoordinator.Progress {
+  package init(reading remaining: Int, of topics: Int, bytes: Int64) {
+    self.init(phase: .reading, topics: topics, remainingTopics: remaining, remainingBytes: bytes, problems: [])
   }
 }

@@ -62,7 +62,9 @@ extension RefillSite {
       answers += try await RefillCoordinator.retrying {
         let part: [RefillAnswer] = try await perform(batch, in: namespace)
         for (step, answer) in zip(batch, part) {
-          if let problem = answer.problem { throw FailoverError(.refused, "\(step.topic) in \(region): \(problem)") }
+          guard let problem = answer.problem else { continue }
+          let reason: String = UnreadableCopy.explaining(problem, of: step, in: region)
+          throw FailoverError(.refused, "\(step.topic) in \(region): \(reason)")
         }
         return part
       }

@@ -30,6 +30,7 @@ package struct RefillOperation: MeshOperation {
   package func run(
     _ proposal: RefillRequest.Proposal, progress: @escaping @Sendable (RefillCoordinator.Progress) -> Void
   ) async throws -> [String] {
+    try await SourceCheck(request: request, proposal: proposal).run(progress: progress)
     let missing: [String]
     do {
       try await proposal.setup.apply()

@@ -22,7 +22,8 @@ extension Topic {
   package func describeForRefill() async throws -> RefillTopic {
     try await inTask { topic in
       var copy: RefillTopic = topic.refillFacts
-      if topic.log.totalEntries > 0, let first = try await topic.read(from: .earliest, maxEntries: 1).first,
+      // It only adds a warning, and a copy that has lost this entry must be replaceable.
+      if topic.log.totalEntries > 0, let first = try? await topic.read(from: .earliest, maxEntries: 1).first,
         let stamp = try EntryHeader.parse(first.payload).brokerEntryMetadata?.origin
       {
         let position: Position = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)

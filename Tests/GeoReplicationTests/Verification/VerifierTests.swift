@@ -23,6 +23,25 @@ import TopicLog
     return try await verifier.verify([GeoPair.topic("t")])
   }
 
+  @Test(arguments: [false, true])
+  func aReadThroughCoversTheLogAndTheView(isViewDamaged: Bool) async throws {
+    us.publish(30)
+    us.compact(10, keeping: [3, 7])
+    let (reader, topic) = (ReadThrough("us", us), try GeoPair.topic("t"))
+    var bytes = 0
+    let rest = try await reader.read(topic) { bytes += $0 }
+    let kept: [Int] = [3, 7] + Array(10..<30)
+    let size: Int = kept.map { us.log[$0].readableBytes }.reduce(0, +)
+    #expect(rest == nil && bytes == size)
+
+    us.firstUndecided = 25
+    let heldAfter = try await reader.read(topic) { _ in }
+    #expect(heldAfter == us.position(24))
+
+    us.log[isViewDamaged ? 7 : 20] = ByteBuffer()
+    await #expect(throws: ReadThrough.Failure.self) { try await reader.read(topic) { _ in } }
+  }
+
   @Test func oneMessageInAMillionIsFound() async throws {
     var batch = BatchBuilder()
     for number in 0..<200 { batch.append(metadata: .init(), payload: ByteBuffer(string: "\(number)")) }
