@@ -211,6 +211,22 @@ import Transport
     #expect(all.risk == Self.safe && tenant.problems.isEmpty && tenant.regions.allSatisfy { $0.troubledMembers == nil })
   }
 
+  @Test func unrecoverableLedgersNeedARefill() {
+    var eu = site("eu")
+    eu.unrecoverableLedgers = 2
+    let lag = view(site("us"), eu).lag(asOfMs: 0)
+    #expect(lag.verdict() == .warning && !lag.isProtected)
+    #expect(lag.links.filter { !FailoverRisk($0, in: lag).isNone }.map(\.lag.to) == ["eu"])
+    // An earlier release reports them only when it is inspected.
+    let lines = doctor(view(site("us"), site("eu"))) { facts in
+      guard case .success(var region)? = facts.regions["eu"] else { return }
+      region.recovery = .success(
+        .init(underReplicatedLedgers: 3, unrecoverableLedgers: 2, isEnabled: true, auditor: "b"))
+      facts.regions["eu"] = .success(region)
+    }
+    #expect(lines.contains { $0.contains("--replace") })
+  }
+
   @Test func theHistorySaysWhoStartedAPlannedMove() {
     let decision = AutoFailoverState.Decision(.promoted(from: "us", .planned), atMs: 0, origin: "us is stopping")
     #expect(decision.text == "took over from us: us is stopping")

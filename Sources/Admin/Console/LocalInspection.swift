@@ -38,7 +38,8 @@ struct LocalInspection: RegionInspection {
       }
       let status: AutoRecoveryStatus = try await LedgerOperator(client: client).autoRecoveryStatus()
       return Doctor.Recovery(
-        underReplicatedLedgers: status.underReplicatedLedgers, isEnabled: status.isEnabled, auditor: status.auditor)
+        underReplicatedLedgers: status.underReplicatedLedgers, unrecoverableLedgers: status.unrecoverableLedgers,
+        isEnabled: status.isEnabled, auditor: status.auditor)
     }
   }
 

@@ -144,8 +144,11 @@ struct InspectionChecks {
       guard let first = orphans.min() else { return (true, "all \(owners.count) bundles have an owner") }
       return (false, "no owner for \(Humanize.counted(orphans.count, "bundle")), such as \(first)")
     }
+    let lost: Int = (try? seen.recovery.get())?.unrecoverableLedgers ?? 0
     let copies: Result<(Bool, String), Failure> = seen.recovery.map { status in
-      let text: String = Humanize.counted(status.underReplicatedLedgers, "under-replicated ledger")
+      let text: String =
+        Humanize.counted(status.underReplicatedLedgers, "under-replicated ledger")
+        + (lost > 0 ? ", \(lost) with entries that no bookie can provide" : "")
       guard status.isEnabled, status.auditor != nil else { return (false, "\(text); auto-recovery is not running") }
       return (status.underReplicatedLedgers == 0, text)
     }
@@ -157,7 +160,10 @@ struct InspectionChecks {
       ),
       finding(
         .copies, copies,
-        "Start the bookies that are down, and follow the repair: `meridian autorecovery status \(here)`."),
+        lost > 0
+          ? RepairCommand.recoveringLedgers(in: subject.region ?? "")
+          : "Start any bookie that is down, and see what the repair waits for: `meridian ledgers underreplicated \(here)`."
+      ),
     ]
   }
 

@@ -21,6 +21,7 @@ struct RegionChecks {
       }
       all += (region.certificates ?? []).map { certificate($0, of: region.name, isCurrent: region.isCurrent) }
       all += closure(of: region.name) + emptiness(of: region) + outage(of: region) + members(of: region.name)
+      all += lostEntries(in: region.name)
     }
     return all
       + lag.silentSources.filter { !$0.description.isEmpty }.map {
@@ -67,6 +68,16 @@ struct RegionChecks {
         .troubledMembers, .warning, of: .init(region: region),
         "\(Humanize.list(names)) \(names.count == 1 ? "is" : "are") down or impaired",
         remedy: "Find the repair: `meridian doctor --context \(region)`.")
+    ]
+  }
+
+  private func lostEntries(in region: String) -> [Finding] {
+    guard let count = lag.unrecoverableLedgers[region] else { return [] }
+    return [
+      Finding(
+        .troubledMembers, .warning, of: .init(region: region),
+        "no bookie can provide some entries of \(Humanize.counted(count, "ledger"))",
+        remedy: RepairCommand.recoveringLedgers(in: region))
     ]
   }
 

@@ -8,10 +8,12 @@ import Statistics
 package struct Doctor: Sendable {
   package struct Recovery: Decodable, Sendable {
     var underReplicatedLedgers: Int
+    var unrecoverableLedgers: Int?
     var isEnabled: Bool
     var auditor: String?
 
-    package init(underReplicatedLedgers: Int, isEnabled: Bool, auditor: String?) {
+    package init(underReplicatedLedgers: Int, unrecoverableLedgers: Int? = nil, isEnabled: Bool, auditor: String?) {
+      self.unrecoverableLedgers = unrecoverableLedgers
       (self.underReplicatedLedgers, self.isEnabled, self.auditor) = (underReplicatedLedgers, isEnabled, auditor)
     }
   }

@@ -46,6 +46,7 @@ package struct FailoverRisk: Encodable, Sendable {
     (unreplicated, ageSeconds) = (backlog, source?.via == nil ? nil : link.ageSeconds)
     hasGaps = LinkGaps.all(in: lag).contains { $0.count > 0 && $0.name == LinkName(from: link.from, to: link.lag.to) }
     hasShortfalls = lag.copies.contains { $0.region == link.lag.to }
+    if lag.unrecoverableLedgers[link.lag.to] != nil { unreplicated = nil }
   }
 
   /// - Parameters:

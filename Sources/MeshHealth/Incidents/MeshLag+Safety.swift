@@ -28,6 +28,7 @@ extension MeshLag {
         election.promisesEveryMessage && synchronous.contains([election.activeRegion, election.namespace])
         // An active region that is cut off may have continued alone since its last report.
         && !election.silentVoters.contains(election.activeRegion)
+        && !election.voters.contains { unrecoverableLedgers[$0] != nil }
         && !current.subtracting(election.silentVoters).isDisjoint(with: election.eligibleStandbys)
       if !isSafe { excluded.insert(election.namespace) }
     }

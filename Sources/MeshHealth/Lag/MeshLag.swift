@@ -138,6 +138,8 @@ public struct MeshLag: Sendable, Equatable {
   /// These two are by region or witness. A tenant's view has neither.
   var troubledMembers: [String: [String]] = [:]
   var deployments: [String: Deployment] = [:]
+  /// By region.
+  var unrecoverableLedgers: [String: Int] = [:]
   package var selectors: RegionSelectors = RegionSelectors()
   /// The last report that the mesh has of each silent region whose figures here come from this machine's memory.
   var meshReports: [String: RegionStatus] = [:]

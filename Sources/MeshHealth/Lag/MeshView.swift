@@ -208,6 +208,7 @@ package struct MeshView: Sendable {
         }
     }.map(\.region)
     lag.closedRegions = currentStatuses.filter { $0.isClosed == true }.map(\.region)
+    for status in currentStatuses { lag.unrecoverableLedgers[status.region] = status.unrecoverableLedgers }
     lag.protected = lag.findProtected(complete: Set(currentStatuses.filter(\.isComplete).map(\.region)))
     for status in currentStatuses { lag.troubledMembers[status.region] = status.troubledMembers }
     for member in members {

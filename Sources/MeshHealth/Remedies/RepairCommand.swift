@@ -15,4 +15,10 @@ package enum RepairCommand {
     return "`meridian replication refill \(first ?? "TOPIC") --region \(region) --replace`"
       + (first != nil && topics.count > 1 ? ", and repeat it for the other topics" : "")
   }
+
+  static func recoveringLedgers(in region: String) -> String {
+    "`meridian ledgers underreplicated --context \(region)` lists them. Start any bookie that still has its disk. "
+      + "If the disks are lost, `meridian verify NAMESPACE` names the unreadable topics: for each, run "
+      + "`meridian replication refill TOPIC --region \(region) --replace`, or delete it if it has no other copy."
+  }
 }

@@ -53,6 +53,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var deployment: String?
   /// Some of the members that have not been up for a while. Nil if there are none.
   package var troubledMembers: [String]?
+  /// A lower bound of the ledgers with entries that no bookie can provide. Nil if none is known.
+  package var unrecoverableLedgers: Int?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.

@@ -5,6 +5,7 @@ import Failover
 import FailoverService
 import FoundationEssentials
 import GeoReplication
+import Ledgers
 import Members
 import MeshHealth
 import Statistics
@@ -41,10 +42,16 @@ package final class MeshReporter: MeshReporting {
   private let book: NIOLockedValueBox<ReportBook>
   private let unreachable: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
   private let troubledMembers: NIOLockedValueBox<[String]> = NIOLockedValueBox([])
+  private let ledgers: LedgerOperator?
+  private let unrecoverableLedgers: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
   private let latest: NIOLockedValueBox<(reports: MeshReports, at: NIODeadline)?> = NIOLockedValueBox(nil)
   private let history: NIOLockedValueBox<HistoryRecorder> = NIOLockedValueBox(HistoryRecorder())
 
-  package init(of broker: Broker, replication: ReplicationService, lag: RegionLag, peers: AdminPeers, logger: Logger) {
+  package init(
+    of broker: Broker, replication: ReplicationService, lag: RegionLag, peers: AdminPeers,
+    ledgers: LedgerOperator? = nil, logger: Logger
+  ) {
+    self.ledgers = ledgers
     (self.broker, self.replication, self.lag, self.peers, self.logger) = (broker, replication, lag, peers, logger)
     store = ReportStore(broker.policies.metadata)
     survey = TopicSurvey(of: broker, logger: logger)
@@ -215,6 +222,7 @@ package final class MeshReporter: MeshReporting {
     if broker.clientGate.isClosed { status.isClosed = true }
     status.deployment = Self.deployment.text
     status.troubledMembers = troubledMembers.withLockedValue { $0.isEmpty ? nil : $0 }
+    status.unrecoverableLedgers = unrecoverableLedgers.withLockedValue { $0 > 0 ? $0 : nil }
     status.isComplete = isComplete && parts.count == others.count
     (status.contacts, status.acceptedLosses) = (own.book.contacts, own.book.acceptedLosses)
     status.acceptedGaps = own.book.acceptedGaps
@@ -324,6 +332,11 @@ package final class MeshReporter: MeshReporting {
     await logger.attempt("load the state of the members", level: .debug) {
       let sinceMs: [String: Int64] = try await RosterStore(broker.policies.metadata).readTroubles()
       troubledMembers.withLockedValue { $0 = MemberChecks.troubled(sinceMs, nowMs: WallClock.nowMs()) }
+    }
+    await logger.attempt("count the unrecoverable ledgers", level: .debug) {
+      // One page, because every broker asks while a large repair is running.
+      let count: Int = try await ledgers?.autoRecoveryStatus(countingUpTo: 1000).unrecoverableLedgers ?? 0
+      unrecoverableLedgers.withLockedValue { $0 = count }
     }
   }
 

@@ -110,7 +110,9 @@ struct BrokerRole: Sendable {
       try await peers.lag(of: $0)
     }
     sources.lag = { await lag.report() }
-    let mesh = MeshReporter(of: broker, replication: replication, lag: lag, peers: peers, logger: logger)
+    let mesh = MeshReporter(
+      of: broker, replication: replication, lag: lag, peers: peers, ledgers: LedgerOperator(client: ledgers),
+      logger: logger)
     // A witness does not announce the capability, so regions neither send it lag reports nor wait for any.
     if !configuration.broker.isWitness {
       await mesh.start(in: parts, on: group, keepsHistory: configuration.consoleEnabled)
