@@ -66,6 +66,29 @@ def test_late_messages_lose_through_compactions_and_two_rebuilds(tmp_path):
         sites.run("lag", "--until-ok", "--max-wait", "30s")
 
 
+def test_a_refill_that_reorders_active_regions_fails_until_the_keys_are_published_again(tmp_path):
+    refill = ("replication", "refill", "acme/orders", "--region", "eu", "--yes")
+    with Sites(tmp_path) as sites:
+        us, eu = sites.all
+        sites.run(*ENABLE)
+        write(us, [("x", "old"), ("gone", "old")])
+        eventually(lambda: entries(eu) == 2)
+        write(eu, [("x", "new"), ("gone", "")])
+        eventually(lambda: entries(us) == 4)
+        compact(us.admin, TOPIC)
+        assert "old values" in sites.run("replication", "refill", TOPIC, "--region", "us", "--replace", "--yes", code=1)
+        eu.kill()
+        shutil.rmtree(eu.directory / "data")
+        eu.start()
+        assert "has other values" in sites.run(*refill, code=1)
+        eventually(lambda: "eu has other values" in sites.run("lag", code=None))
+        assert "us lacks" not in sites.run("verify", "acme/orders", code=1)
+        write(us, [("x", "new"), ("gone", "")])
+        sites.run(*refill)
+        assert table(eu) == table(us) == {"x": "new"}
+        eventually(lambda: "other values" not in sites.run("lag", code=None))
+
+
 @pytest.mark.parametrize("reconnects", [False, True])
 def test_a_table_that_receives_an_old_value_again_also_receives_the_new_one(tmp_path, reconnects):
     def subscribe(client):

@@ -54,7 +54,9 @@ struct CopyRoutes {
       return try await .json(
         broker.policies.updateCopy(of: namespace) {
           guard let different = refill.different else { return $0.awaitComparison(with: sources) }
-          $0.concludeRefill(of: refill.topic, from: known, different: different, nowMs: WallClock.nowMs())
+          $0.concludeRefill(
+            of: refill.topic, from: known, different: different, otherValues: Set(refill.otherValues ?? []),
+            nowMs: WallClock.nowMs())
         })
     }
     routes.post("\(one)/accepted-loss", needs: .operate) { request in

@@ -82,8 +82,10 @@ package struct CopyRecord: Codable, Hashable, Sendable {
   /// A refill has read the copies of `peers`.
   /// - Parameter topic: nil for the whole namespace.
   /// - Parameter different: the topics that still lack messages, by a region that has them.
+  /// - Parameter otherValues: those of them that only have other values for compacted keys.
   package mutating func concludeRefill(
-    of topic: TopicName?, from peers: [String], different: [String: [TopicName]], nowMs: Int64
+    of topic: TopicName?, from peers: [String], different: [String: [TopicName]], otherValues: Set<TopicName> = [],
+    nowMs: Int64
   ) {
     let before: CopyRecord = self
     refilledAtMs = nowMs
@@ -93,7 +95,9 @@ package struct CopyRecord: Codable, Hashable, Sendable {
       if topic == nil { rest = Shortfalls(rest.listed.filter { !$0.kind.isLoss }) }
       rest.remove { $0 == topic || $0.partitionedTopic == topic }
       for name in different[peer] ?? [] {
-        rest.track(Shortfall(.different, in: name, last: .init(ledgerID: -1, entryID: -1, storedAtMs: nowMs)))
+        var found = Shortfall(.different, in: name, last: .init(ledgerID: -1, entryID: -1, storedAtMs: nowMs))
+        if otherValues.contains(name) { found.hasOtherValues = true }
+        rest.track(found)
       }
       replace(with: rest, isWhole: true, by: peer)
     }

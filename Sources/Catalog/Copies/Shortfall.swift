@@ -48,6 +48,8 @@ package struct Shortfall: Codable, Hashable, Sendable {
   package let formerRegion: String?
   /// With ``Kind/order``: the copy may show void transactions instead. An earlier release takes a new kind for a loss.
   package var mayBeVoid: Bool?
+  /// With ``Kind/different``: the copy has the messages, but its compacted keys have other values.
+  package var hasOtherValues: Bool?
   /// The region that has the deleted topic, if a restore from an older copy may have brought it back there.
   package var restoredRegion: String?
 

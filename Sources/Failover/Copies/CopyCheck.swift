@@ -20,6 +20,8 @@ package struct RefillComparison: Codable, Sendable {
   package let sources: [String]
   /// The topics that lack messages, by a region that has them. Nil before the comparison.
   package var different: [String: [TopicName]]?
+  /// Those of the ``different`` topics that only have other values for compacted keys.
+  package var otherValues: [TopicName]?
   /// For each incarnation of the target, its highest ledger of which a source has entries.
   package var lastLedgers: [Int64]?
 

@@ -82,7 +82,9 @@ package struct CopyRules {
   private func lastingLoss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
     let isNeeded: Bool =
       hasRetention || theirs.keys ?? .trimmed != .trimmed || replicated.contains { $0.backlogEntries > 0 }
-    let unread: Shortfall? = earlier.flatMap { $0.kind == .different && $0.last.map(isRetained) == true ? $0 : nil }
+    // A key's value outlives the log's retention.
+    let lasts: Bool = earlier?.hasOtherValues == true || earlier?.last.map(isRetained) == true
+    let unread: Shortfall? = earlier?.kind == .different && lasts ? earlier : nil
     if let unread, !unread.isAccepted { return unread }
     for case let entry? in [
       theirs.received, earlier?.kind == .rolledBack || earlier?.kind == .deleted ? earlier?.last : nil,

@@ -27,6 +27,15 @@ package struct RefillPlan: Sendable {
     package init(_ name: TopicName) { self.name = name }
 
     var ordered: [(key: String, value: RefillTopic)] { sources.sorted { $0.key < $1.key } }
+
+    /// Whether it is compacted and has messages of several regions. A refill orders those only by their failover epochs.
+    package func isSharedTable(target region: String) -> Bool {
+      var all: [String: RefillTopic] = sources
+      all[region] = target
+      let writers: [String] =
+        all.values.flatMap(\.watermarks).map(\.region) + all.filter { $0.value.localMessages > 0 }.map(\.key)
+      return Set(writers).count > 1 && all.values.contains { $0.table != nil }
+    }
   }
 
   package private(set) var order: RefillOrder
@@ -42,6 +51,7 @@ package struct RefillPlan: Sendable {
   private let mergesEpochs: Bool
   private let isTargetProtected: Bool
   private let partitioningConflict: PartitioningConflict?
+  private let areAllActive: Bool
 
   /// - Parameter state: the target's.
   init(
@@ -49,6 +59,7 @@ package struct RefillPlan: Sendable {
   ) {
     self.senders = senders
     isTargetProtected = state.isProtected == true
+    areAllActive = state.hasNamespace ? state.activeRegion == nil : senders.epochs.values.allSatisfy { $0 == 0 }
     mergesEpochs =
       state.epoch != nil && senders.epochs.count == senders.incarnations.count
       && senders.epochs.values.contains { $0 > 0 }
@@ -104,9 +115,19 @@ package struct RefillPlan: Sendable {
       }
       if let refusal = refusal(toReplace: own, of: topic) { return refusal }
     }
-    guard !options.allowsLoss, let doubt = verdicts.doubt(in: target) else { return nil }
-    return "\(doubt). Include the active region if it has a copy, or add --allow-loss"
+    guard !options.allowsLoss else { return nil }
+    if let doubt = verdicts.doubt(in: target) {
+      return "\(doubt). Include the active region if it has a copy, or add --allow-loss"
+    }
+    guard replaces, let topic = topics.first(where: { $0.target?.isUnused == false && mayReorderKeys($0) }) else {
+      return nil
+    }
+    return "--replace could bring back old values and deleted keys of the compacted topic \(topic.name): several "
+      + "regions have written to it, and a refill does not keep the order between them. To correct a key, publish it "
+      + "again instead. To replace the copy anyway, save the table of \(target) and add --allow-loss"
   }
+
+  private func mayReorderKeys(_ topic: Copies) -> Bool { areAllActive && topic.isSharedTable(target: order.region) }
 
   private func refusal(toReplace own: RefillTopic, of topic: Copies) -> String? {
     let target: String = order.region
@@ -188,6 +209,9 @@ package struct RefillPlan: Sendable {
       topic.target?.isUnused != false && !topic.sources.isEmpty
         && topic.sources.values.allSatisfy { $0.start == nil && $0.end > .earliest && $0.table == nil }
     }
+    warn(
+      "A refill does not keep the order between regions, so keys that several have written can get old values in "
+        + "\(target). It then fails, and you must publish those keys again. This affects", where: mayReorderKeys)
     if replaces {
       warn("The messages that \(target) has accepted since it was restored will be lost") {
         $0.target?.unsendableTo != nil

@@ -11,6 +11,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     var mayBeVoid: Bool?
     /// As in ``Shortfall``.
     var restoredRegion: String?
+    var hasOtherValues: Bool?
 
     var isLoss: Bool { kind.isLoss && restoredRegion == nil }
   }
@@ -37,8 +38,10 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     (isInDoubt, isRestored, awaits) = (record.isInDoubt, record.isRestored, record.awaits)
     unlisted = record.shortfalls.values.map(\.openUnlisted).max() ?? 0
     var found: [Group] = Shortfall.Kind.allCases.compactMap { kind in
-      Self.group(open.filter { $0.kind == kind && $0.restoredRegion == nil && $0.mayBeVoid == nil })
+      Self.group(
+        open.filter { $0.kind == kind && $0.restoredRegion == nil && $0.mayBeVoid == nil && $0.hasOtherValues == nil })
     }
+    if let group = Self.group(open.filter { $0.hasOtherValues != nil }) { found.append(group) }
     if let group = Self.group(open.filter { $0.mayBeVoid != nil }) { found.append(group) }
     for restored in Set(open.compactMap(\.restoredRegion)).sorted() {
       if let group = Self.group(open.filter { $0.restoredRegion == restored }) { found.append(group) }
@@ -52,7 +55,8 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let former: [String] = Set(alike.compactMap(\.formerRegion)).sorted()
     return Group(
       kind: first.kind, count: topics.count, examples: Array(topics.prefix(mostExamples)),
-      formerRegions: former.isEmpty ? nil : former, mayBeVoid: first.mayBeVoid, restoredRegion: first.restoredRegion)
+      formerRegions: former.isEmpty ? nil : former, mayBeVoid: first.mayBeVoid, restoredRegion: first.restoredRegion,
+      hasOtherValues: first.hasOtherValues)
   }
 
   private init(refused namespace: NamespaceName, in region: String, from source: String) {
@@ -139,6 +143,12 @@ package struct CopyHealth: Codable, Sendable, Equatable {
           + (isRestored
             ? " If only its metadata was restored, run `meridian ledgers adopt` instead. Accepting the loss does not unblock a blocked link."
             : ""))
+    case .different where group.hasOtherValues == true:
+      finding(
+        .doubt, "has other values than its sources for keys of \(topics)",
+        remedy: "In a source, publish the right value or a tombstone for each key that differs. "
+          + "Then run `meridian replication refill \(namespace) --region \(region)`, which compares them again.",
+        headline: "may have outdated keys in \(namespace)")
     case .different, .other: finding(.doubt, "lacks messages of \(topics)", remedy: "Run \(replace).")
     case .discarded:
       finding(

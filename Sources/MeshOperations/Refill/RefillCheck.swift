@@ -26,17 +26,19 @@ struct RefillCheck {
     try await tell(start)
   }
 
-  /// Returns what to tell the operator about missing messages; empty if there are none.
+  /// Returns what to tell the operator about missing messages and outdated keys; empty if there are none.
   mutating func conclude() async throws -> [String] {
-    let missing: [VerifyReport.Difference] = try await compare()
+    let (missing, keys): ([VerifyReport.Difference], OutdatedKeys) = try await compare()
     var result = RefillComparison(of: request.topic, from: sources)
     result.different = Dictionary(grouping: missing.prefix(1000), by: \.first.heldBy).mapValues { $0.map(\.topic) }
+    keys.add(to: &result)
     let record: CopyRecord? = try await tell(result)
     if record?.shortfalls.values.contains(where: { !$0.open.isEmpty }) == true {
       notes.append(
         "\(target) still has findings that this refill has not repaired; see `meridian lag \(request.namespace)`")
     }
-    guard !missing.isEmpty else { return [] }
+    let outdated: [String] = keys.lines(refilling: request.namespace)
+    guard !missing.isEmpty else { return outdated }
     let topics: [String] = Dictionary(grouping: missing, by: \.topic).sorted { $0.key < $1.key }.map { topic, all in
       "  \(topic): \(all.map(\.messages).reduce(0, +)) that \(all[0].first.heldBy) has"
     }
@@ -46,10 +48,10 @@ struct RefillCheck {
         "History cannot be inserted into a copy. For each topic, run `meridian replication refill TOPIC --region \(target) --replace`. "
           + "It deletes the copy in \(target), with its message IDs, the positions of its unreplicated subscriptions, and messages that no other region has.",
         "To go on without them: `meridian accept-loss \(target) --copy \(request.namespace)`. A region that is closed to clients then needs `meridian replication open`.",
-      ]
+      ] + outdated
   }
 
-  private mutating func compare() async throws -> [VerifyReport.Difference] {
+  private mutating func compare() async throws -> ([VerifyReport.Difference], OutdatedKeys) {
     var sites: [String: any VerifySite] = [:]
     for region in proposal.regions {
       sites[region.name] = try await VerifyRegion(
@@ -71,25 +73,28 @@ struct RefillCheck {
     let active: String? = state?.home.region.flatMap { sources.contains($0) ? $0 : nil }
     let ofActive: [TopicName: [VerifyReport.Difference]] = Dictionary(
       grouping: report.differences.filter { $0.region == active }, by: \.topic)
-    return report.differences.filter { one in
+    let owed: [VerifyReport.Difference] = report.differences.filter { one in
       let alsoHidden: Int = ofActive[one.topic, default: []].filter { $0.origin == one.origin }.map(\.messages).reduce(
         0, +)
       return one.region == target && isOwed(one, isShownByActive: active != nil && one.messages > alsoHidden)
     }
+    var keys = OutdatedKeys(in: proposal.plan, among: owed)
+    if state?.home.region == nil {
+      keys.addOverruled(among: report.differences.filter { !mayHaveVoidOutput($0.topic) })
+    }
+    return (owed.filter { $0.kind != .differentValue && !keys.explains($0) }, keys)
   }
 
   private func isOwed(_ difference: VerifyReport.Difference, isShownByActive: Bool) -> Bool {
     // A region that is left out sends its own messages when it returns.
     guard !request.omitted.contains(difference.origin.region) else { return false }
     return switch difference.kind {
-    // One region has set the key while another deleted it, so the order of arrival decides.
-    case .missingKey where difference.first.differingMessageId != nil: false
     // A source can show a transaction that a failover has made void elsewhere.
-    case .missing, .missingKey: isShownByActive || !mayHaveVoidOutput(difference.topic)
+    case .missing, .missingKey, .differentValue: isShownByActive || !mayHaveVoidOutput(difference.topic)
     case .void: isShownByActive
     case .changed: true
     case .gap: difference.reason != "skipped"
-    case .duplicated, .outOfOrder, .stalled, .catchingUp, .differentValue: false
+    case .duplicated, .outOfOrder, .stalled, .catchingUp: false
     }
   }
 

@@ -62,7 +62,12 @@ package struct VerifiedTopic: DigestSource {
   }
 
   package func tableReader() async -> TableReader {
-    let reader: CompactedReader = await topic.perform { CompactedReader($0.compactor.use()) }
+    let reader: CompactedReader = await topic.perform { topic -> CompactedReader in
+      let reader: CompactedReader = CompactedReader(topic.compactor.use())
+      // Without its tombstone, a deleted key would seem to be missing if another region has an older value.
+      reader.mayHaveValues = true
+      return reader
+    }
     return { position, maxBytes in
       try await withCheckedThrowingContinuation { continuation in
         topic.eventLoop.execute {

@@ -66,6 +66,26 @@ import TopicLog
     #expect(refusal([sent]) == nil)
   }
 
+  @Test(arguments: ["shared", "one writer", "not compacted", "active region", "allowed"])
+  func aTableOfSeveralActiveRegionsIsNotReplaced(_ variant: String) throws {
+    let last = Position(ledgerID: 1, entryID: 9)
+    var (own, source, options) = (copy(), copy(), RefillPlan.Options())
+    (own.destinations, source.destinations, source.localMessages) = (["eu"], ["us"], 5)
+    own.watermarks = [.init(region: "eu", incarnation: 2, position: last)]
+    if variant != "one writer" { own.localMessages = 5 }
+    if variant == "not compacted" { (own.table, source.table) = (nil, nil) }
+    (options.replaces, options.allowsLoss) = (true, variant == "allowed")
+    var (copies, state) = (RefillPlan.Copies(try GeoPair.topic("t")), RefillState(incarnation: 1))
+    (copies.target, copies.sources["eu"]) = (own, source)
+    state.hasNamespace = true
+    if variant == "active region" { state.activeRegion = "eu" }
+    let order = RefillOrder(id: 1, region: "us", sources: ["eu"], topic: copies.name.description)
+    let plan = RefillPlan(order, [copies], target: state, RefillSenders(incarnations: ["eu": "2"]), options)
+    #expect(plan.refusal?.contains("old values") == (variant == "shared" ? true : nil))
+    let warns: Bool = plan.warnings.contains { $0.contains("old values") }
+    #expect(warns == ["shared", "allowed"].contains(variant))
+  }
+
   @Test func aPlanNamesTheTopicsThatEverySourceHasTrimmed() throws {
     var (copies, source) = (RefillPlan.Copies(try GeoPair.topic("t")), RefillTopic())
     source.end = .init(ledgerID: 1, entryID: 9)

@@ -144,7 +144,8 @@ final class StoryOperator: @unchecked Sendable {
 
   func refill(_ target: String, replacing topic: TopicName? = nil) throws {
     let trims: Bool = story.has(.trimming)
-    try admin.complete("refill \(target)") { [stage] regions in
+    let mayDiffer: Bool = story.has(.allActive) || story.has(.eventTime)
+    try admin.complete("refill \(target)") { [self, stage] regions in
       for allowsLoss in [false, true] {
         var request: RefillRequest = RefillRequest(Self.namespace)
         (request.topic, request.options.replaces, request.options.allowsLoss) = (topic, topic != nil, allowsLoss)
@@ -155,6 +156,13 @@ final class StoryOperator: @unchecked Sendable {
           stage.note("OPERATOR: \(notes)")
           break
         } catch {
+          // The audit judges the tables.
+          if mayDiffer, "\(error)".hasPrefix(Repairs.otherValues(in: target)) {
+            for (method, path) in Repairs.acceptance(of: Self.namespace) {
+              _ = try await client(of: target).send(method, path)
+            }
+            break
+          }
           // The active region has trimmed the evidence.
           guard trims, !allowsLoss, "\(error)".contains("verdict is unknown") else { throw error }
         }

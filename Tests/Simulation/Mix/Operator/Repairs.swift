@@ -1,3 +1,4 @@
+import AdminClient
 import Catalog
 import EventLoops
 import Failover
@@ -20,6 +21,14 @@ final class Repairs: @unchecked Sendable {
   }
 
   private var mix: Mix { sites.mix }
+
+  /// The requests that accept the values which a refill has left in compacted topics, so that the region can open.
+  static func acceptance(of namespace: NamespaceName) -> [(method: String, path: String)] {
+    [
+      ("POST", "/meridian/v1/namespaces/\(namespace)/copy/accepted-loss"),
+      ("POST", "/meridian/v1/closure/refilled/\(namespace)"),
+    ]
+  }
 
   /// Runs a disaster and its repair, unless no intact region would be left.
   func claim(_ region: RegionLife, _ body: () async throws -> Void) async throws {
@@ -85,7 +94,16 @@ final class Repairs: @unchecked Sendable {
       let check: () -> Void = judge.willRefill(
         judge.messages.filter { refilled.contains($0.topic.namespace) }, in: life,
         from: sites.regions.filter { $0.name != region })
-      try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
+      do {
+        try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
+      } catch {
+        // The repeated command then finishes.
+        for namespace in refilled
+        where "\(error)".contains("\(namespace) is not finished: \(Self.otherValues(in: region))") {
+          try await acceptValues(of: namespace, in: region)
+        }
+        throw error
+      }
       check()
     }
     try await setUp(region)
@@ -119,7 +137,21 @@ final class Repairs: @unchecked Sendable {
     var request = RefillRequest(topic.namespace)
     (request.topic, request.options.replaces) = (topic, true)
     defer { if sites.home.isActive(region) { workload.restartReaders(of: topic) } }
-    try await run(request, in: region)
+    do {
+      try await run(request, in: region)
+    } catch let error where "\(error)".contains("could bring back old values") {
+      // Every other refusal comes first.
+      request.options.allowsLoss = true
+      try await run(request, in: region)
+    }
+  }
+
+  static func otherValues(in region: String) -> String { "the refill has ended, but \(region) has other values" }
+
+  /// The final reading judges the tables.
+  private func acceptValues(of namespace: NamespaceName, in region: String) async throws {
+    let client: AdminClient = try commands.client(of: region)
+    for (method, path) in Self.acceptance(of: namespace) { _ = try await client.send(method, path) }
   }
 
   func cancelRefill() async throws {
@@ -149,8 +181,9 @@ final class Repairs: @unchecked Sendable {
   }
 
   private func run(_ request: RefillRequest, in region: String) async throws {
-    try await commands.run("refill \(request.topic?.localName ?? "\(request.namespace)") in \(region)") { [self] in
-      var operation = RefillOperation(request, of: region, in: $0.regions)
+    try await commands.run("refill \(request.topic?.localName ?? "\(request.namespace)") in \(region)") {
+      [self] context in
+      var operation = RefillOperation(request, of: region, in: context.regions)
       operation.stallTimeout = .seconds(30)
       let covered: [Promise] =
         request.topic.map(judge.messages) ?? judge.messages.filter { $0.topic.namespace == request.namespace }
@@ -162,7 +195,14 @@ final class Repairs: @unchecked Sendable {
         judge.willDamage(
           covered.filter { judge.holders(of: $0).count > 1 }, in: sites.region(region), by: .operation(.replace))
       }
-      _ = try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
+      do {
+        _ = try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
+      } catch let error where "\(error)".hasPrefix(Self.otherValues(in: region)) {
+        try await acceptValues(of: request.namespace, in: region)
+        let opening: RegionOpening = RegionOpening(region, in: context.regions)
+        let closure: RegionOpening.Plan = try await opening.plan()
+        if closure.findings.isEmpty { try await opening.run(closure) { _ in } }
+      }
       check()
     }
   }
