@@ -6,6 +6,7 @@ extension ClientSettings {
   var java: [String?] {
     let start: [String?] = [
       "// Statements for a method that has a String topic. They need these imports:", javaImports,
+      "// Consumers of chunked messages need expireTimeOfIncompleteChunkedMessage(0, TimeUnit.SECONDS), or an outage loses one.",
     ]
     let producer: [String?] = [
       "Producer<byte[]> producer = client.newProducer().topic(topic)",
@@ -95,7 +96,9 @@ extension ClientSettings {
       isAutomatic ? "    KeepAliveInterval: \(timeouts.keepAliveSeconds) * time.Second," : nil,
       "})",
       "if err != nil {\n    return err\n}",
+      "// Consumers of chunked messages need an ExpireTimeOfIncompleteChunk that outlasts an outage, such as time.Hour.",
       "// With transactions, set SendTimeout to their timeout: Go resends a refused message until then.",
+      "// With EnableChunking, set a SendTimeout too.",
       "producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, SendTimeout: -1})",
     ]
   }

@@ -119,7 +119,13 @@ extension TopicProgress {
       if broker.origin?.isRestored ?? broker.isRestored { deduplicates = false }
       if let origin = broker.origin {
         judge.origins.replay(origin)
-        if deduplicates, origin.incarnation != 0, let metadata = try? MessageMetadataView(header.metadata) {
+        guard origin.incarnation != 0, let metadata = try? MessageMetadataView(header.metadata) else { return }
+        if metadata.facts.isChunk {
+          ChunkContinuity.record(
+            metadata, region: origin.region, incarnation: origin.incarnation, storedAtMs: origin.storedAtMs,
+            in: &judge.mirror.replicated)
+        }
+        if deduplicates {
           let name: String = metadata.producerName
           let sequence: ProducerDeduplication.Sequence = .init(metadata.facts, highest: nil)
           var mark: ProducerDeduplication.Mark = .after(sequence)

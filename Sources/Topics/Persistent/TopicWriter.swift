@@ -546,8 +546,10 @@ struct TopicWriter: Sendable {
   func chooseSequenceID(of name: String, _ arrival: ProducerArrival, nowMs: Int64) {
     let present: ProducerDeduplication.Mark? = topic.writerState.progress.judge.deduplication.mark(of: name)
     var chosen: ProducerDeduplication.Mark?
+    let move: LastMove = LastMove(topic.policies.common.home, topic.policies.common.epochTrail)
+    let region: RegionTag = ProducerNumbering(topic).region
+    topic.writerState.progress.judge.chunks.attach(name, arrival, to: region, after: move, nowMs: nowMs)
     if topic.policies.isDeduplicationEnabled {
-      let move: LastMove = LastMove(topic.policies.common.home, topic.policies.common.epochTrail)
       chosen = topic.writerState.progress.judge.mirror.replicated.mark(
         for: name, arrival, present: present, region: topic.localCluster, incarnation: topic.incarnation, nowMs: nowMs,
         after: move)

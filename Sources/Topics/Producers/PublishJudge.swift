@@ -26,6 +26,7 @@ struct PublishJudge: Sendable {
   var deduplication: ProducerDeduplication
   var origins = OriginWatermarks()
   var mirror: DeduplicationMirror = DeduplicationMirror()
+  var chunks: ChunkContinuity = ChunkContinuity()
 
   /// Judges a message without a fault.
   mutating func decide(
@@ -34,9 +35,13 @@ struct PublishJudge: Sendable {
   ) -> Verdict {
     switch kind {
     case .client:
+      if send.sequence.chunk != nil, let error = refusal(ofChunk: send, from: name) { return .refuse(error) }
       return deduplicates ? deduplicate(name, send, &pending, &mark) : .store
     case .stream(let key, _):
       let verdict = decide(send, run, ofStream: key, &pending, &mark)
+      if send.sequence.chunk != nil, case .store = verdict, let origin = mark.origin {
+        record(chunk: send, of: run, from: key, storedAtMs: origin.storedAtMs)
+      }
       if deduplicates, case .store = verdict, let origin = mark.origin, !origin.isRestored {
         mirror.push(
           OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), of: key, run.metadata(of: send),
@@ -66,6 +71,9 @@ struct PublishJudge: Sendable {
     let verdict: OriginWatermarks.Verdict = origins.push(key, last.position, previous: first.previous)
     precondition(verdict == .store, "the entries of a frame continue its chain")
     if deduplicates { mirror.push(followers: followers, of: run, from: key) }
+    for index in followers where run.sends[index].isChunk {
+      record(chunk: run.sends[index], of: run, from: key, storedAtMs: run.step(at: index).storedAtMs)
+    }
   }
 
   /// A message that was judged is stored.
@@ -93,6 +101,21 @@ struct PublishJudge: Sendable {
     }
     refills.pushed(sequence, of: name)
     return .store
+  }
+
+  /// A transaction that a failover has cut is void, and its sends get that error.
+  @inline(never)
+  private mutating func refusal(ofChunk send: PublishRun.Send, from name: String) -> BrokerError? {
+    guard !send.isTransactional else { return nil }
+    return chunks.refusal(of: send.sequence, from: name, mark: deduplication.mark(of: name), mirror.replicated)
+  }
+
+  @inline(never)
+  private mutating func record(chunk send: PublishRun.Send, of run: PublishRun, from key: OriginKey, storedAtMs: Int64)
+  {
+    ChunkContinuity.record(
+      run.metadata(of: send), region: key.region, incarnation: key.incarnation, storedAtMs: storedAtMs,
+      in: &mirror.replicated)
   }
 
   private mutating func deduplicate(

@@ -67,6 +67,14 @@ struct ReplicatedSequences: Sendable {
   /// The last ID of that name in each region.
   func sequenceIDs(of name: String) -> [Int64] { producers[name]?.records.map(\.mark.sequence) ?? [] }
 
+  /// Whether a chunk has arrived from any region. A later ID from before `sinceMs` may be a namesake's, and proves nothing.
+  func has(_ chunk: ProducerDeduplication.Sequence, of name: String, sinceMs: Int64) -> Bool {
+    let records: [Record] = producers[name]?.records ?? []
+    return records.contains {
+      $0.mark.covers(chunk) && ($0.storedAtMs >= sinceMs || $0.mark.chunkedSequence == chunk.first)
+    }
+  }
+
   /// The mark to judge an attaching producer by; nil for none. In doubt it is too low, so that a message is repeated and not lost.
   /// - Parameter present: this region's mark for that name.
   func mark(

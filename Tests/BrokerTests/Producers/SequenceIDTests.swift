@@ -110,6 +110,33 @@ import Testing
     }
   }
 
+  @Test func chunksAreJudgedOnlyAfterAMoveThatCanLoseMessages() {
+    func isRefused(_ arrivals: [ProducerArrival], after move: LastMove = .unknown, mark: Mark? = nil) -> Bool {
+      var chunks = ChunkContinuity()
+      for arrival in arrivals {
+        chunks.attach("shop", arrival, to: RegionTag(region: "eu", incarnation: 1), after: move, nowMs: now)
+      }
+      return chunks.refusal(of: .init(5, chunk: (2, 4)), from: "shop", mark: mark, ReplicatedSequences()) != nil
+    }
+    #expect(isRefused([ticket("us")]))
+    #expect(isRefused([ticket("us"), ticket("eu")]))
+    #expect(isRefused([.moved(createdIn: RegionTag(region: "us", incarnation: 1))]))
+    #expect(isRefused([ticket("us")], mark: Mark.after(.init(5, chunk: (0, 4)))))
+    #expect(!isRefused([ticket("us")], mark: Mark.after(.init(5, chunk: (1, 4)))))
+    #expect(!isRefused([ticket("us")], after: .alwaysDrained))
+    #expect(!isRefused([ticket("us")], after: .lossless(from: "us")))
+    #expect(!isRefused([ticket("eu"), .unknown, .moved(createdIn: nil)]))
+    #expect(!isRefused([ticket("us"), .new]))
+  }
+
+  @Test func aNamesakesOldMessageDoesNotStandForAChunk() {
+    var table = ReplicatedSequences()
+    table.record("shop", Mark(sequence: 9), region: "us", incarnation: 1, storedAtMs: now)
+    let chunk = ProducerDeduplication.Sequence(5, chunk: (1, 4))
+    #expect(table.has(chunk, of: "shop", sinceMs: now))
+    #expect(!table.has(chunk, of: "shop", sinceMs: now + 1))
+  }
+
   @Test func renumberedMessagesAreStoredOnceAndHideNoOthers() {
     let first = ProducerDeduplication.renumberedIDs.lowerBound
     let chunks = (0..<3).map { ProducerDeduplication.Sequence(first + 2, chunk: ($0, 3)) }

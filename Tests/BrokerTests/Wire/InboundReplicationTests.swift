@@ -1,5 +1,6 @@
 @testable import Topics
 @testable import Catalog
+import Bytes
 import PulsarWire
 import TestSupport
 import Testing
@@ -50,6 +51,60 @@ import TopicLog
       last = stamp.entryID
     }
     #expect(last == entry)
+  }
+
+  private func chunk(_ index: Int32, of name: String, isReplicated: Bool = false) throws -> ByteBuffer {
+    try WireClient.entry("c", producer: name, sequence: 7) {
+      ($0.uuid, $0.chunkID, $0.numChunksFromMsg, $0.totalChunkMsgSize) = (name, index, 4, 4)
+      if isReplicated { $0.replicatedFrom = "us" }
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func aMovedProducerContinuesOnlyChunksThatHaveArrived(restarts: Bool) async throws {
+    try await TemporaryDirectory.with { directory in
+      var region = try await TestRegion.start(in: directory, links: true)
+      let us = try await link(region)
+      _ = try await stream(us)
+      for (entry, name) in [(Int64(0), "whole"), (Int64(1), "gap")] {
+        let origin = OriginStamp(
+          region: "us", incarnation: 5, ledgerID: 3, entryID: entry, previousLedgerID: entry == 0 ? -1 : 3,
+          previousEntryID: entry - 1)
+        try await us.send(
+          SendCommand(producerID: 1, sequenceID: UInt64(entry), isChunk: true, origin: origin),
+          try chunk(0, of: name, isReplicated: true))
+      }
+      try await watermark(us, reaches: 1)
+      try await us.close()
+      if restarts {
+        try await region.stop()
+        region = try await TestRegion.start(in: directory, links: true)
+      }
+
+      let client = try await region.connect()
+      let ticket = ProducerTicket(region: RegionTag(region: "us", incarnation: 5), lastSequenceID: -1, nowMs: 1)
+      let cases: [(name: String, next: Int32)] = [("whole", 1), ("gap", 2), ("none", 1)]
+      for (index, each) in cases.enumerated() {
+        let id = UInt64(index + 1)
+        try await client.producer(topic, id: id, name: each.name) { $0.topicEpoch = UInt64(ticket.topicEpoch) }
+        let command = SendCommand(producerID: id, sequenceID: 7, isChunk: true)
+        for number in each.next..<4 {
+          try await client.send(command, try chunk(number, of: each.name))
+          if each.name == "whole" {
+            #expect(try await client.receipt().sequenceID == 7)
+          } else {
+            #expect(try await client.receive(.sendError).sendError.error == .notAllowedError)
+          }
+        }
+        guard each.name != "whole" else { continue }
+        for number in Int32(0)..<4 {
+          try await client.send(command, try chunk(number, of: each.name))
+          #expect(try await client.receipt().sequenceID == 7)
+        }
+      }
+      try await client.close()
+      try await region.stop()
+    }
   }
 
   @Test func aStreamIsStoredOnceAndResumesBehindItsWatermark() async throws {

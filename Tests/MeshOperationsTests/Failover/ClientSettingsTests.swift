@@ -34,6 +34,7 @@ import Testing
       (.haproxy, "bind [::]:6651 v4v6\n"), (.haproxy, "server eu-1 eu:1 track ns1-eu-admin/eu-1\n"),
       (.haproxy, "server eu-1 admin.eu:9 check check-ssl"), (.haproxy, "verifyhost admin.eu"),
       (.python, "reader_client = client\n"), (.node, "globalThis.keep = client;"), (.node, "const token = () => "),
+      (.java, "expireTimeOfIncompleteChunkedMessage(0, "), (.go, "ExpireTimeOfIncompleteChunk"),
     ]
     for (language, text) in expected { #expect(language.source(settings)?.contains(text) == true, "\(text)") }
     #expect(ClientLanguage.spring.source(settings)?.contains("failover:") == false)

@@ -74,8 +74,12 @@ final class RowProducer: @unchecked Sendable {
     link.wake()
     for await input in link.inputs {
       if case .refusal(let error) = input {
-        link.connection.close()
-        throw PulsarClientError.broker(error.error, error.message)
+        guard error.message.hasPrefix("The earlier chunks") else {
+          link.connection.close()
+          throw PulsarClientError.broker(error.error, error.message)
+        }
+        while pending.first?.metadata.sequenceID == error.sequenceID { _ = pending.removeFirst() }
+        isSent = false
       }
       if case .receipt = input, isSent {
         let entry: Entry = pending.removeFirst()
