@@ -127,7 +127,7 @@ def test_an_order_reaches_the_active_region_over_the_link(voters):
 
 
 @full_only
-def test_a_dead_public_address_moves_the_namespace(voters):
+def test_a_dead_public_address_moves_the_namespace_even_while_damped(voters):
     with AutoDrill(voters, "address") as drill:
         drill.start_applications(*LANGUAGES)
         eventually(lambda: drill.state("us")["publicAddress"]["works"], TIMEOUT)
@@ -136,9 +136,12 @@ def test_a_dead_public_address_moves_the_namespace(voters):
             winner = drill.await_failover()
             drill.finish("public address dead", winner)
             assert "us moved the clients, because its public address" in str(drill.state(winner)["decisions"])
-            assert drill.state(winner)["dampedForMs"] > 0
         drill.check_recovery(winner)
         drill.await_ok()
+        with drill.without_address(winner):
+            assert drill.state(winner)["dampedForMs"] > 1000 * TIMEOUT
+            second = await_other(drill, winner)
+        drill.await_settled(second)
         drill.disable()
 
 

@@ -9,6 +9,7 @@ import Telemetry
 /// Probes the region's public address, and moves its namespaces away if clients cannot reach it. Every broker probes, so the
 /// next elector knows that the address has worked.
 struct AddressWatch {
+  /// As long as an outage, so damping does not delay the move.
   private static let deadMs: Int64 = 30_000
   private static let retryInterval: TimeAmount = .seconds(30)
 
@@ -40,14 +41,12 @@ struct AddressWatch {
   }
 
   private mutating func leave() async {
-    let undamped: [NamespaceName] = departure.namespaces.filter {
-      broker.votes.vote(of: $0)?.mandate.damping.isWaiting == false
-    }
+    let namespaces: [NamespaceName] = departure.namespaces
     // A flood can keep the probe out while clients are served.
-    guard !undamped.isEmpty,
+    guard !namespaces.isEmpty,
       (try? await BrokerPresence.all(around: broker).contains(where: \.hasPublicClients)) == false
     else { return }
-    _ = await undamped.concurrentMap(atOnce: 64) { [departure] in await departure.move($0) }
+    _ = await namespaces.concurrentMap(atOnce: 64) { [departure] in await departure.move($0) }
     nextMove = .now() + Self.retryInterval
   }
 }

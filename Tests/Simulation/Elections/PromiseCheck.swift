@@ -27,10 +27,9 @@ struct PromiseCheck {
     let victim: RegionLife = sickness == .witnessDisk ? electorate.voters[2] : stage.dice.pick(candidates)
     votes.note("FAULT \(sickness) in \(victim.name)")
     votes.allowsMove = victim === first && sickness != .slowDisk
-    let isDamped: Bool = votes.latest?.damping.isWaiting == true
     let remedy: () throws -> Void = try sickness.begin(in: victim, active: first, mesh, admin, shop)
     try stage.wait(.seconds(sickness == .none ? 2 : 45))
-    if sickness != .deadAddress || !isDamped { try expectReceipt(.seconds(15)) }
+    try expectReceipt(.seconds(15))
     if let complaint = try admin.complaint() {
       votes.note("REMEDY for \(complaint)")
       try remedy()
