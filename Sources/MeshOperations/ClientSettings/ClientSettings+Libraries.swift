@@ -9,6 +9,7 @@ extension ClientSettings {
       "// Consumers of chunked messages need expireTimeOfIncompleteChunkedMessage(0, TimeUnit.SECONDS), or an outage loses one.",
     ]
     let producer: [String?] = [
+      "// After a failed transaction, call the consumer's redeliverUnacknowledgedMessages(), not negativeAcknowledge().",
       "Producer<byte[]> producer = client.newProducer().topic(topic)",
       "    .sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();",
     ]

@@ -59,7 +59,8 @@ final class TransactionalAck: Sendable {
   private static func foreign(_ id: Position) -> TransactionError {
     TransactionError(
       .conflict,
-      "Message \(id) was not delivered by this region since the last failover: abort the transaction, and receive again"
+      "Message \(id) was not delivered by this region since the last failover: abort the transaction, and call "
+        + "redeliverUnacknowledgedMessages to discard the other prefetched messages"
     )
   }
 
