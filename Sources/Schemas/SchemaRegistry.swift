@@ -72,6 +72,17 @@ package final class SchemaRegistry: Sendable {
     return record.version <= (notes.agreedThrough?[region] ?? -1)
   }
 
+  /// Whether the version has reached a synchronous replication quorum.
+  package func isConfirmed(_ record: SchemaRecord, of topic: TopicName) async throws -> Bool {
+    let notes: SchemaNotes = try await store.notes(of: prefix(topic))
+    return (record.aliasOf ?? record.version) <= (notes.confirmedThrough ?? -1)
+  }
+
+  package func noteConfirmed(_ record: SchemaRecord, of topic: TopicName) async throws {
+    let version: Int64 = record.aliasOf ?? record.version
+    try await store.updateNotes(of: prefix(topic)) { $0.confirmedThrough = max($0.confirmedThrough ?? -1, version) }
+  }
+
   /// One page of the topics that have schemas; empty after the last one.
   package func topics(in namespace: NamespaceName, after: TopicName?) async throws -> [TopicName] {
     try await store.topics(in: namespace, after: after)

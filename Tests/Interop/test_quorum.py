@@ -1,5 +1,6 @@
 """The replication quorum, seen through the real Pulsar client and the command line."""
 
+import contextlib
 import json
 
 import pulsar
@@ -134,6 +135,29 @@ def test_a_new_replicated_subscription_waits_for_the_quorum(pair, client, orders
     pair.wan("us", "eu", "--heal")
     client.subscribe(orders, "new").close()
     assert pair.admin("eu", "GET", f"{path(orders)}/subscriptions") == ["new", "old"]
+
+
+def test_a_new_schema_version_waits_for_the_quorum(pair, client, orders):
+    quorum(pair, "set", "--regions", "2")
+    route = f"schemas/{orders.split('://')[1]}/schema"
+
+    def record(field):
+        return {"type": "record", "name": "R", "fields": [{"name": field, "type": "int", "default": 0}]}
+
+    def attach(client, field):
+        client.create_producer(orders, schema=pulsar.schema.AvroSchema(None, record(field))).close()
+
+    attach(client, "old")
+    pair.wan("us", "eu", "--cut")
+    attach(client, "old")
+    refusal = pair.admin("us", "POST", route, {"type": "AVRO", "schema": json.dumps(record("new"))}, ok=(503,))
+    assert "waiting for eu" in refusal["reason"]
+    with contextlib.closing(pulsar.Client(pair.url("us"), operation_timeout_seconds=1)) as impatient:
+        with pytest.raises(pulsar.PulsarException):
+            attach(impatient, "new")
+    pair.wan("us", "eu", "--heal")
+    eventually(lambda: pair.admin("eu", "GET", route)["version"] == 1)
+    attach(client, "new")
 
 
 def test_a_new_topic_holds_receipts_through_a_crash(pair, client, orders):

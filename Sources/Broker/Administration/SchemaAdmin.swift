@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import Schemas
 import Topics
 
@@ -48,7 +49,10 @@ public final class SchemaAdmin: Sendable {
   func schemaAdmission(of name: TopicName, forReplication: Bool = false) async throws -> SchemaAdmission {
     try context.policies.requireNoRestore(of: name, forReplication: forReplication)
     let policies = try await resolver.effectivePolicies(name, resolver.namespacePolicies(name.namespace))
-    return SchemaAdmission(topic: name, schemas: context.schemas, policies: policies)
+    let quorum: SchemaQuorum? = SchemaQuorum(
+      policies, in: context.policies.localCluster, lease: context.loader.leases.lease(of: name.namespace),
+      on: context.group.any())
+    return SchemaAdmission(topic: name, schemas: context.schemas, policies: policies, quorum: quorum)
   }
 
   /// Deletes the topic's schema: marks it as deleted, or with `force` removes all versions. Returns the mark's version.

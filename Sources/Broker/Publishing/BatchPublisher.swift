@@ -100,9 +100,10 @@ final class BatchPublisher: @unchecked Sendable {
       case .receipts(let receipts): for receipt in receipts { note(stored(receipt.position), at: receipt.sequenceID) }
       case .receipt(let index, _, let position): note(stored(position), at: index)
       case .failed(let index, .notAllowedError, let reason): note(.rejected(reason: reason), at: index)
-      case .failed(_, _, let reason), .closedAndFailed(_, _, let reason), .refused(_, _, let reason):
+      case .failed(_, _, let reason), .refused(_, _, let reason):
         finish(rest: reason)
-      case .closedByBroker: finish(rest: "The topic closed its producers before the message was confirmed")
+      case .closedByBroker, .closedForRejection:
+        finish(rest: "The topic closed its producers before the message was confirmed")
       case .silent, .hold, .release, .watermark, .closedByClient, .ready: break
       }
     }

@@ -86,6 +86,15 @@ final class SchemaExchange: SchemaPeers {
     _ = try await send([topic.partitionedTopic], in: topic.namespace, to: region, isNeeded: true)
   }
 
+  func deliver(_ topic: TopicName, to region: String) async throws -> SchemaDelivery {
+    guard !isPulsar(region, in: topic.namespace), try replication.supports(.schemas, region, in: topic.namespace) else {
+      return .unsupported
+    }
+    let refused: Set<TopicName> = try await offer(
+      [topic.partitionedTopic], in: topic.namespace, to: region, isNeeded: true)
+    return refused.isEmpty ? .saved : .refused
+  }
+
   /// Sends the histories of all topics that are replicated to the region, without loading any topic.
   /// - Parameter isNeeded: whether the region also takes those of topics that it has deleted.
   func send(_ namespace: NamespaceName, to region: String, isNeeded: Bool) async throws -> Outcome {

@@ -53,6 +53,7 @@ extension ClientSession {
       return openPolicyFeed(command, from: cluster, topic: topicName)
     }
     if spec.stream == nil, let refusal = topicName.publishRefusal { return send(.error(requestID, refusal)) }
+    guard watchResends(of: id) else { return }
     producers[id] = .opening(life: spec.life, requestID: requestID, isCancelled: false)
     run(needing: permission(toOpen: spec, on: topicName)) {
       [principal = identity.principal, canary = canary(spec, on: topicName)] in
@@ -179,6 +180,7 @@ extension ClientSession {
       if publishedNamespaces.first == nil { publishedNamespaces.first = namespace }
       if publishedNamespaces.first != namespace { publishedNamespaces.areSeveral = true }
       producers[spec.producerID] = .open(life: spec.life, topic, grant.producer, outbox(for: topic.eventLoop))
+      resendOrders[spec.producerID]?.open()
       var success = ProtoCommandProducerSuccess()
       success.requestID = spec.requestID
       success.producerName = grant.name
@@ -202,6 +204,8 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandCloseProducer) {
     policyFeeds[command.producerID] = nil
+    // Go also closes a producer whose creation has timed out, and then creates it again.
+    if resendOrders[command.producerID]?.hasUnconfirmed == false { resendOrders[command.producerID] = nil }
     switch producers[command.producerID] {
     case .opening(let life, let requestID, _):
       producers[command.producerID] = .opening(life: life, requestID: requestID, isCancelled: true)

@@ -46,6 +46,7 @@ extension ClientSession {
     }
     switch reply.outcome {
     case .receipts(let receipts):
+      resendOrders[reply.producerID]?.confirm(receipts.count)
       var command = SendReceiptCommand(
         producerID: reply.producerID, sequenceID: 0, messageID: MessageIDData(ledgerID: 0, entryID: 0))
       for receipt in receipts {
@@ -56,6 +57,7 @@ extension ClientSession {
         PulsarFrameEncoder.encode(command, into: &buffer)
       }
     case .receipt(let sequenceID, let highest, let position):
+      resendOrders[reply.producerID]?.confirm(1)
       PulsarFrameEncoder.encode(
         SendReceiptCommand(
           producerID: reply.producerID, sequenceID: sequenceID,
@@ -71,10 +73,12 @@ extension ClientSession {
       PulsarFrameEncoder.encode(command, into: &buffer)
     case .failed(let sequenceID, let error, let message):
       encode(.sendError(reply.producerID, sequenceID: sequenceID, error, message), into: &buffer)
-    case .closedAndFailed(let sequenceID, let error, let message):
+    case .closedForRejection:
       producers[reply.producerID] = nil
+      if case .open(_, _, let producer, _) = state, producer.spec.epoch > 0 {
+        return closeAfterPause(reply.producerID)
+      }
       encode(.closeProducer(reply.producerID), into: &buffer)
-      encode(.sendError(reply.producerID, sequenceID: sequenceID, error, message), into: &buffer)
     case .silent, .hold, .release: break
     case .closedByBroker:
       producers[reply.producerID] = nil

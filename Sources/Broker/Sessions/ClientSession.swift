@@ -52,6 +52,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   private var bytesAsStranger = 0
   var seats: Set<ConnectionLimit.Seat> = []
   var producers: [UInt64: ProducerState] = [:]
+  /// By producer ID; empty unless the client is Go.
+  var resendOrders: [UInt64: ResendOrder] = [:]
   var policyFeeds: [UInt64: ChangeEventFeed] = [:]
   var consumers: [UInt64: ConsumerState] = [:]
   var departedConsumers: [UInt64: ConsumerHandle] = [:]
@@ -401,9 +403,14 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       publishedNamespaces.areSeveral || !consumers.isEmpty
       ? .others : producers.count > 1 ? .producersOfItsNamespace : .nobody
     // Of a producer that was closed a moment ago, its client knows that nothing it still sends is stored.
-    guard case .open(_, let topic, let producer, let outbox) = producers[run.producerID] else {
+    guard case .open(let life, let topic, let producer, let outbox) = producers[run.producerID] else {
+      resendOrders[run.producerID]?.discard(run)
       policyFeeds[run.producerID]?.receive(run, on: self)
       return
+    }
+    if !resendOrders.isEmpty {
+      guard let admitted = inOrder(run, life: life) else { return }
+      run = admitted
     }
     pending.add(count: run.count, bytes: run.byteCount)
     outbox.append(.publish(topic, producer, run))

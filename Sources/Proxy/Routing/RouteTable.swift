@@ -37,6 +37,8 @@ struct RouteTable {
   /// Whether the client still believes that it has a producer or consumer there.
   func isInUse(_ channel: Channel) -> Bool { routes.contains { $0.value == channel && !dismissed.contains($0.key) } }
 
+  func channel(of handle: FrameHead.Handle) -> Channel? { routes[handle] }
+
   func hasRoutes(to channel: Channel) -> Bool { routes.values.contains(channel) }
 
   /// For a channel that never opened.

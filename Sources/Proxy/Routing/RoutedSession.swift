@@ -28,6 +28,8 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
   private var greeting: ProtoCommandConnect
   private var phase: Phase = .greeting
   private var table: RouteTable = .init()
+  /// Nil unless the client is Go.
+  private var lateSends: LateSends?
   private var channels: [BrokerChannel] = []
   private var lastChannel: RouteTable.Channel = 0
   /// The channels of brokers that have stopped cleanly, and by when the client must have opened its topics elsewhere.
@@ -43,6 +45,7 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
     over connection: Connection
   ) {
     (self.service, self.client, self.greeting) = (service, client, greeting)
+    if ClientFamily(version: greeting.clientVersion) == .go { lateSends = LateSends() }
     channels = [BrokerChannel(table.main, to: broker.session)]
     channels[0].greet(with: greeting, over: connection)
     checkBrokers()
@@ -106,6 +109,15 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
   private func routeNext() throws(PulsarWireError) {
     let head = try FrameHead(of: unrouted)
     guard let frame = unrouted.readSlice(length: head.size) else { throw .malformedFrame("the frame is incomplete") }
+    if lateSends != nil, let handle = head.handle {
+      if head.type == .closeProducer { lateSends?.close(handle) }
+      if head.type == .send {
+        let sequence: (id: UInt64, isChunk: Bool) = try FrameHead.sequence(ofSend: frame)
+        guard lateSends?.admits(sequence.id, isChunk: sequence.isChunk, of: handle) == true else {
+          return close(because: "a producer has moved, and has not resent its unconfirmed messages")
+        }
+      }
+    }
     switch table.route(fromClient: head) {
     case .channel(let number):
       // Any broker refuses a request of a closed producer or consumer.
@@ -148,7 +160,11 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
     let owner: BrokerSession? = request.topic.flatMap(service.watch.map.destination(of:))
     // Without an owner, any broker either acquires the topic or says why not.
     let channel: BrokerChannel = owner.flatMap(channel(to:)) ?? mainChannel
-    if let handle = request.handle { table.open(handle, at: channel.number) }
+    if let handle = request.handle {
+      let hasMoved: Bool = table.channel(of: handle) != channel.number
+      lateSends?.open(handle, hasMoved: hasMoved)
+      table.open(handle, at: channel.number)
+    }
     channel.noteSent(nil)
     channel.send(frame, request: request.id)
   }
@@ -203,6 +219,7 @@ final class RoutedSession: ConnectionOwner, @unchecked Sendable {
       if passes, head.type == .closeProducer || head.type == .closeConsumer, let handle = head.handle {
         table.noteClosedByBroker(handle)
       }
+      if passes, head.type == .sendReceipt, let handle = head.handle { lateSends?.confirm(handle) }
       if !passes { endRun() }
       rest.moveReaderIndex(forwardBy: head.size)
       if !passes { run = rest }

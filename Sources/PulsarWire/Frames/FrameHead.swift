@@ -25,6 +25,21 @@ package struct FrameHead: Equatable, Sendable {
     (type, handle) = try frames.subslice(8..<8 + Int(length)).parse(Self.read)
   }
 
+  /// Reads a SEND frame whose head is valid.
+  package static func sequence(ofSend frame: ByteBuffer) throws(PulsarWireError) -> (id: UInt64, isChunk: Bool) {
+    let length: UInt32 = frame.getInteger(at: frame.readerIndex + 4) ?? 0
+    return try frame.subslice(8..<8 + Int(length)).parse(Self.readSequence)
+  }
+
+  private static func readSequence(_ reader: inout ProtobufReader) throws(ProtobufError) -> (id: UInt64, isChunk: Bool)
+  {
+    guard try seek(UInt32(ProtoBaseCommand.TypeEnum.send.rawValue) << 3 | 2, in: &reader) else { return (0, false) }
+    let send: ProtobufReader = try reader.nested()
+    let id: UInt64 = try varint(2, in: send) ?? 0
+    let chunkFlag: UInt64 = try varint(7, in: send) ?? 0
+    return (id, chunkFlag != 0)
+  }
+
   private static func read(_ reader: inout ProtobufReader) throws(ProtobufError)
     -> (ProtoBaseCommand.TypeEnum?, Handle?)
   {

@@ -49,6 +49,8 @@ struct SchemaNotes: Codable, Equatable, Sendable {
   var topicDeletedAtMs: Int64?
   /// By region, the last version without an author up to which that region has offered the same history.
   var agreedThrough: [String: Int64]?
+  /// The last version that has reached a synchronous replication quorum, together with the earlier ones.
+  var confirmedThrough: Int64?
 
   /// Returns whether `author` may use the number. No other author gets it afterwards.
   mutating func grant(_ version: Int64, to author: SchemaAuthor, last: Int64?) -> Bool {
@@ -70,4 +72,13 @@ package protocol SchemaPeers: AnyObject, Sendable {
   func announce(_ topic: TopicName) async
   /// Sends the topic's history, if the region supports that. Throws if the region does not answer.
   func send(_ topic: TopicName, to region: String) async throws
+  /// The same, with the region's answer.
+  func deliver(_ topic: TopicName, to region: String) async throws -> SchemaDelivery
+}
+
+/// What a region has done with a topic's history.
+package enum SchemaDelivery: Sendable {
+  case saved, refused
+  /// The region takes no histories.
+  case unsupported
 }

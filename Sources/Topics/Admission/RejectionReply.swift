@@ -13,8 +13,8 @@ struct RejectionReply: Equatable, Sendable {
     case discard
     /// Later entries are discarded, and the producer is closed after the error so that it resends them.
     case closeAfterError
-    /// Later entries are discarded, and the producer is closed before the error is sent.
-    case closeBeforeError
+    /// Later entries are discarded, and the producer is closed instead of getting the error.
+    case closeWithoutError
   }
 
   var code: ProtoServerError
@@ -43,11 +43,9 @@ extension RejectionReply {
       // If its own copy is intact, it resends all pending entries on the same connection.
       if error.kind == .checksum { sequel = .closeAfterError }
     case .go:
-      // It cannot fail a single entry. After NotAllowedError it ignores the producer's receipts and CLOSE_PRODUCER, and
-      // any other code closes the connection that its other producers share. Once the producer is closed, it only logs
-      // this code.
-      code = .notAllowedError
-      sequel = .closeBeforeError
+      // It cannot fail a single entry. After NotAllowedError it ignores the producer's receipts and CLOSE_PRODUCER, even
+      // if it has just created the producer again. Any other code closes the connection that its other producers share.
+      sequel = .closeWithoutError
     case .rust, .meridian, .other: break
     }
   }

@@ -6,9 +6,10 @@ package struct SchemaAdmission: Sendable {
   private let topic: TopicName
   private let schemas: SchemaRegistry
   private let policies: EffectivePolicies
+  private let quorum: SchemaQuorum?
 
-  package init(topic: TopicName, schemas: SchemaRegistry, policies: EffectivePolicies) {
-    (self.topic, self.schemas, self.policies) = (topic, schemas, policies)
+  package init(topic: TopicName, schemas: SchemaRegistry, policies: EffectivePolicies, quorum: SchemaQuorum? = nil) {
+    (self.topic, self.schemas, self.policies, self.quorum) = (topic, schemas, policies, quorum)
   }
 
   /// The schemas of system topics change with Pulsar's releases, whatever the namespace requires of applications.
@@ -52,9 +53,14 @@ package struct SchemaAdmission: Sendable {
   }
 
   package func register(_ schema: SchemaDefinition, from source: SchemaSource) async throws -> SchemaRecord {
-    try await schemas.register(
+    let record: SchemaRecord = try await schemas.register(
       topic, schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate,
       exemptsPulsar: policies.applied[PolicyTable.shared.isAllowAutoUpdateSchemaWithReplicator])
+    if source == .client || source == .upload {
+      // For ServiceNotReady, some clients close the connection that their other topics share.
+      try await quorum?.confirm(record, of: topic, in: schemas, failingAs: source == .client ? .persistence : .notReady)
+    }
+    return record
   }
 }
 

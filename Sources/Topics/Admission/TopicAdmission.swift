@@ -166,13 +166,13 @@ struct TopicAdmission {
         error, first: send.sequenceID, highest: send.highestSequenceID,
         to: ClientFamily(version: producer.spec.clientVersion), resends: resends)
     producer.answer(
-      reply.sequel == .closeBeforeError
-        ? .closedAndFailed(sequenceID: reply.sequenceID, reply.code, error.message)
-        : .failed(sequenceID: reply.sequenceID, reply.code, error.message), bytes: send.body.count)
+      reply.sequel == .closeWithoutError
+        ? .closedForRejection : .failed(sequenceID: reply.sequenceID, reply.code, error.message), bytes: send.body.count
+    )
     switch reply.sequel {
     case .proceed: producer.rejectRemainingChunks(of: send, error)
     case .discard: producer.markClosed(mute: false)
-    case .closeAfterError, .closeBeforeError: return true
+    case .closeAfterError, .closeWithoutError: return true
     }
     return false
   }

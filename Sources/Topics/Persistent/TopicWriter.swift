@@ -88,6 +88,12 @@ struct TopicWriter: Sendable {
         refuse(producer, send, of: run, refusal)
         continue
       }
+      if deduplicates, producer.hasUsedUnknownSchema {
+        // A client that misses the rejection resends that message, which this one would turn into a duplicate.
+        producer.answer(.silent, bytes: send.body.count)
+        topic.producers.disconnect(producer)
+        continue
+      }
       var pending = PendingPublish(send)
       if send.isTransactional,
         let refusal = TransactionalAdmission(topic).admit(

@@ -54,10 +54,12 @@ package struct ProducerRegistry: Sendable {
     let kind = TopicProducer.Kind(spec)
     try await topic.awaitFence(isClient: kind == .client)
     if kind == .client { try await requireStorage() }
-    let schemaVersion = try await SchemaAdmission(
-      topic: topic.name, schemas: topic.services.schemas, policies: topic.onLoop { $0.policies }
-    )
-    .admit(spec)
+    let admission: SchemaAdmission = try await topic.onLoop { topic in
+      SchemaAdmission(
+        topic: topic.name, schemas: topic.services.schemas, policies: topic.policies,
+        quorum: kind == .client && spec.schema != nil ? SchemaQuorum(of: topic) : nil)
+    }
+    let schemaVersion: [UInt8]? = try await admission.admit(spec)
     if let stream = spec.stream, let text = spec.metadata[ReplicatorStreamProperty.gaps] {
       try await topic.recordGaps(
         text, reasons: spec.metadata[ReplicatorStreamProperty.gapReasons] ?? "", from: stream.region)

@@ -18,8 +18,8 @@ package struct PublishReply: Sendable {
     /// Everything of an origin up to here is stored.
     case watermark(sequenceID: UInt64, OriginStamp)
     case failed(sequenceID: UInt64, ProtoServerError, String)
-    /// The producer is closed, and then told why its entry was rejected.
-    case closedAndFailed(sequenceID: UInt64, ProtoServerError, String)
+    /// The producer is closed, because its client cannot be told that one entry was rejected.
+    case closedForRejection
     /// Nothing is said: another reply answers it, or nobody waits.
     case silent
     /// The producer is gone because the broker wants so.

@@ -145,6 +145,8 @@ package final class TopicProducer: @unchecked Sendable {
   private(set) var schemaVersion: Int64?
   /// Set while it may resend messages that another region's number labels, although all its messages have one schema.
   private(set) var needsRelabelling: Bool = false
+  /// Whether a message was rejected for a schema version that the topic may get later.
+  var hasUsedUnknownSchema: Bool = false
   /// True until the topic is free for it.
   var isWaiting = false
   var arrival: ProducerArrival = .new

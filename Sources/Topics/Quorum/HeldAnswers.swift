@@ -25,7 +25,7 @@ final class HeldAnswers: @unchecked Sendable {
     case .receipt(let sequenceID, _, _):
       guard let quorum else { return isAbandoned }
       quorum.hold(outcome, as: .duplicate, sequenceID: sequenceID, of: producer)
-    case .failed, .closedAndFailed:
+    case .failed, .closedForRejection:
       guard count > 0, let quorum else { return isAbandoned }
       quorum.hold(outcome, as: .answer, sequenceID: 0, of: producer)
     case .closedByBroker, .closedByClient:

@@ -223,12 +223,11 @@ final class TopicQuorum: @unchecked Sendable {
       BrokerError(.notAllowed, text), first: first, highest: highest,
       to: ClientFamily(version: batch.producer.spec.clientVersion), resends: false)
     failedReceipts += 1
-    guard reply.sequel == .closeBeforeError else {
+    guard reply.sequel == .closeWithoutError else {
       return batch.answers.release(
         .failed(sequenceID: reply.sequenceID, reply.code, text), answers: 1, to: batch.producer)
     }
-    batch.answers.release(
-      .closedAndFailed(sequenceID: reply.sequenceID, reply.code, text), answers: 1, to: batch.producer)
+    batch.answers.release(.closedForRejection, answers: 1, to: batch.producer)
     batch.answers.abandon(batch.producer)
     topic?.producers.disconnect(batch.producer)
   }

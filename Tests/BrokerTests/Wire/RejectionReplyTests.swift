@@ -51,14 +51,71 @@ import Testing
     }
   }
 
-  @Test(arguments: topics) func goIsClosedBeforeTheError(topic: String) async throws {
+  private func send(_ sequences: [UInt64], _ client: WireClient) async throws {
+    for sequence in sequences {
+      try await client.send(
+        SendCommand(producerID: 1, sequenceID: sequence), try WireClient.entry("m", sequence: sequence))
+    }
+  }
+
+  @Test(arguments: topics) func goIsClosedAndItsLateMessagesDoNotOvertakeTheResend(topic: String) async throws {
     try await TestRegion.with { region in
       let client = try await connect(region, as: "Pulsar Go v0.14.0", to: topic)
       try await sendPair(client)
       _ = try await client.receive(.closeProducer)
+      // No error follows, because Go would apply it to the new producer.
+      try await client.producer(topic, name: "p")
+      // In one write, so that the resend is never late.
+      var frames = ByteBuffer()
+      for sequence: UInt64 in [6, 7, 5, 6, 7] {
+        let entry = try WireClient.entry("m", sequence: sequence)
+        PulsarFrameEncoder.encode(
+          SendCommand(producerID: 1, sequenceID: sequence), payloadLength: entry.readableBytes, into: &frames)
+        frames.writeImmutableBuffer(entry)
+      }
+      try await client.send(bytes: Array(frames.readableBytesView))
+      #expect(try await client.receiptsAmongMessages(3) == [5, 6, 7])
+      if topic == Self.topics[0] { #expect(try await accepted(region) == 3) }
+      try await client.close()
+    }
+  }
+
+  @Test func goNeedsANewConnectionOnlyIfItLeavesOutAMessage() async throws {
+    try await TestRegion.with { region in
+      let client = try await connect(region, as: "Pulsar Go v0.20.0", to: Self.topics[0])
+      for sequence: UInt64 in [0, 1] {
+        try await send([sequence], client)
+        #expect(try await client.receipt().sequenceID == sequence)
+        try await client.producer(Self.topics[0], name: "p") { $0.epoch = sequence + 1 }
+      }
+      try await client.send(
+        SendCommand(producerID: 1, sequenceID: 2), try WireClient.entry("m", sequence: 2, corrupt: true))
+      _ = try await client.receive(.closeProducer)
+      try await client.producer(Self.topics[0], name: "p") { $0.epoch = 3 }
+      try await send([3], client)
+      try await client.closed()
+      #expect(try await accepted(region) == 2)
+    }
+  }
+
+  @Test func nothingIsStoredBehindAnUnknownSchemaUntilTheClientHasReconnected() async throws {
+    try await TestRegion.with { region in
+      try await region.policies.updateNamespace(.publicDefault) { $0.deduplicationEnabled = true }
+      let client = try await WireClient.connect(
+        port: region.broker.ports.pulsarPort ?? 0, version: "Pulsar-Java-v4.0.8")
+      try await client.producer(Self.topics[0], name: "p") {
+        $0.schema.name = "s"
+        $0.schema.type = .string
+        $0.schema.schemaData = .init()
+      }
+      try await client.send(
+        SendCommand(producerID: 1, sequenceID: 0),
+        try WireClient.entry("m") { $0.schemaVersion = .init([0, 0, 0, 0, 0, 0, 0, 7]) })
+      try await send([1], client)
       #expect(try await client.receive(.sendError).sendError.error == .notAllowedError)
-      try await expectNoEarlierReceipt(client, topic)
-      if topic == Self.topics[0] { #expect(try await accepted(region) == 1) }
+      _ = try await client.receive(.closeProducer)
+      try await expectNoEarlierReceipt(client, Self.topics[0])
+      #expect(try await accepted(region) == 1)
       try await client.close()
     }
   }

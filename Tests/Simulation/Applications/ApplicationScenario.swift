@@ -275,7 +275,8 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       stage.after(stage.milliseconds(0...240)) { self.links.cut(old, from: other) }
     }
     try stage.wait(.milliseconds(250))
-    let evolves: Bool = dice.percent(60)
+    // Under a quorum, neither side can confirm a schema.
+    let evolves: Bool = dice.percent(60) && !witness.story.has(.quorum)
     if evolves { try admin.newSchema(in: old.name).map(shop.switchSchema) }
     shop.bank?.work(withinMs: 100)
     shop.withEachProducer { $0.publish() }
