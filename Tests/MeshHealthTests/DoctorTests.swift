@@ -111,6 +111,14 @@ import Transport
     #expect(rows { $0.objectStores = .success(checks) } == ["fail us: object store", "notice us: object store"])
   }
 
+  @Test func aCertificateThatIsNotYetValidFails() {
+    var end = CertificateEnd(file: "us.crt", expiresAtMs: 1825 * 86_400_000)
+    end.startsAtMs = 1000 * 86_400_000
+    var us = Fixture.status("us")
+    us.report.certificates = [end]
+    #expect(rows(us) == ["fail us: certificate"] && Fixture.view(us).lag(asOfMs: 0).verdict() == .critical)
+  }
+
   @Test func doctorMentionsEveryCertificateThatLagWarnsOf() {
     let cases: [(Int64, MeshLag.Verdict, [String])] = [
       (30, .ok, []), (21, .warning, ["notice us: certificate"]), (20, .warning, ["fail us: certificate"]),

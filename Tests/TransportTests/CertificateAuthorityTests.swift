@@ -1,3 +1,4 @@
+import COpenSSL
 import Foundation
 import TestSupport
 import Testing
@@ -69,6 +70,18 @@ import Testing
         TLSConfiguration(certificateChainFile: directory.file("a.crt"), privateKeyFile: directory.file("a.key")),
         role: .server)
     }
+  }
+
+  @Test func aCertificateThatIsNotYetValidIsDue() throws {
+    let authority = try CertificateAuthority()
+    let key = try LibraryKey.make()
+    let builder = try CertificateBuilder(subject: "a", key: key, days: 1825)
+    _ = X509_time_adj_ex(X509_getm_notBefore(builder.certificate.handle), 1000, 0, nil)
+    try builder.sign(
+      issuer: LibraryCertificate(pem: authority.certificatePEM), key: LibraryKey(pem: authority.privateKeyPEM))
+    let standing = try authority.standing(
+      of: builder.certificate.pem(), key: key.pem(), dnsNames: [], ipAddresses: [], days: 825)
+    #expect(standing == .due)
   }
 
   @Test func aDirectoryOfARegionHasNoKeyOfTheAuthority() throws {

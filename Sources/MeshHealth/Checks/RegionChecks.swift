@@ -84,12 +84,14 @@ struct RegionChecks {
   func certificate(_ end: CertificateEnd, of region: String, isCurrent: Bool) -> Finding {
     let left: Double = (Double(end.expiresAtMs) - Double(lag.asOfMs)) / 1000
     let days: Int64 = Int64(left / 86_400)
-    let state: String = left <= 0 ? "has expired" : "expires in \(Humanize.seconds(left))"
-    let code: Finding.Code = days < CertificateEnd.overdueDays ? .certificate : .certificateRenewal
+    let early: String? = end.isNotYetValid(nowMs: lag.asOfMs) ? "is not yet valid by this machine's clock" : nil
+    let state: String = early ?? (left <= 0 ? "has expired" : "expires in \(Humanize.seconds(left))")
+    let found: String = early ?? "expires in \(Humanize.counted(days, "day"))"
+    let code: Finding.Code = early != nil || days < CertificateEnd.overdueDays ? .certificate : .certificateRenewal
     return Finding(
       isCurrent ? code : .lastKnownCertificate,
       .init(thresholds.judge(end, nowMs: lag.asOfMs)), of: .init(region: region),
-      "\(end.file) expires in \(Humanize.counted(days, "day"))",
+      "\(end.file) \(found)",
       remedy: lag.deployment(of: region).renewal(in: region),
       headline: "\(region): the certificate in \(end.file) \(state)"
     ).with(.certificate(end))

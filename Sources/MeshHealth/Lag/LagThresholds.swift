@@ -34,6 +34,7 @@ public struct LagThresholds: Sendable, Equatable {
   }
 
   func judge(_ certificate: CertificateEnd, nowMs: Int64) -> MeshLag.Verdict {
+    if certificate.isNotYetValid(nowMs: nowMs) { return .critical }
     let seconds = (Double(certificate.expiresAtMs) - Double(nowMs)) / 1000
     return seconds <= 0 ? .critical : seconds < certificateWarning ? .warning : .ok
   }

@@ -156,6 +156,7 @@ public struct CertificateAuthority: Sendable {
     }
     defer { withExtendedLifetime((issuer, certificate, key)) { ERR_clear_error() } }
     guard X509_verify(certificate.handle, issuer.handle) == 1 else { return .foreign }
+    if try certificate.isPostdated(issuerPEM: certificatePEM) { return .due }
     let isCurrent: Bool =
       X509_check_private_key(certificate.handle, key.handle) == 1
       && certificate.holds(forHours: days > 90 ? 30 * 24 : days * 12)

@@ -9,11 +9,15 @@ public struct CertificateEnd: Codable, Hashable, Sendable {
   public var file: String
   /// When, in milliseconds since 1970; of a chain the first end.
   public var expiresAtMs: Int64
+  /// When the whole chain becomes valid. Older releases do not report it.
+  package var startsAtMs: Int64?
 
   /// The CA that a server's chain probably lacks. It is only logged locally.
   package var missingIssuer: String?
 
-  private enum CodingKeys: CodingKey { case file, expiresAtMs }
+  private enum CodingKeys: CodingKey { case file, expiresAtMs, startsAtMs }
+
+  package func isNotYetValid(nowMs: Int64) -> Bool { (startsAtMs ?? .min) > nowMs }
 
   /// An end.
   public init(file: String, expiresAtMs: Int64) {

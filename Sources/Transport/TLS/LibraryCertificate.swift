@@ -47,8 +47,9 @@ package final class LibraryCertificate {
   package var subject: TLSPeer { TLSCertificateNames(handle).peer }
   package var isAuthority: Bool { X509_check_ca(handle) != 0 }
   package var expiresAtMs: Int64 { Self.milliseconds(X509_get0_notAfter(handle)) }
+  var startsAtMs: Int64 { Self.milliseconds(X509_get0_notBefore(handle)) }
   /// Its whole life.
-  var days: Int { Int((expiresAtMs - Self.milliseconds(X509_get0_notBefore(handle))) / 86_400_000) }
+  var days: Int { Int((expiresAtMs - startsAtMs) / 86_400_000) }
 
   /// SHA-256, in the format of `openssl x509 -fingerprint`.
   package var fingerprint: String { withExtendedLifetime(self) { Self.fingerprint(of: handle) } }
@@ -85,6 +86,13 @@ package final class LibraryCertificate {
 
   /// Whether it is valid for so long from now on.
   func holds(forHours hours: Int) -> Bool { expiresAtMs / 1000 > time(nil) + hours * 3600 }
+
+  /// Whether it is not yet valid although its issuer is. If neither is, this clock may be behind, and a new one would not help.
+  func isPostdated(issuerPEM: String) throws -> Bool {
+    let nowMs: Int64 = Int64(time(nil)) * 1000
+    guard startsAtMs > nowMs else { return false }
+    return try LibraryCertificate(pem: issuerPEM).startsAtMs <= nowMs
+  }
 
   /// Whether a server with this certificate is believed to be each of these.
   func names(hosts: [String], addresses: [String]) -> Bool {

@@ -82,15 +82,17 @@ package struct MeshAuthority {
       throw TLSError.configuration("\(file) is revoked; `meridian certs issue` issues a new one.")
     }
     let keyFile = file.dropLast(3) + "key"
+    var isDue: Bool = true
     // Or whoever can write the file would get any name: certificates are public.
     if !isForced {
-      _ = try signer(of: old, in: file)
+      let issuerPEM: String = try PrivateFile.read(signer(of: old, in: file) + "/ca.crt")
+      isDue = try old.isPostdated(issuerPEM: issuerPEM) || !old.holds(forHours: old.days * 12)
       let key = try LibraryKey(pem: PrivateFile.read(String(keyFile)))
       guard withExtendedLifetime((old, key), { X509_check_private_key(old.handle, key.handle) == 1 }) else {
         throw TLSError.configuration("\(keyFile) is not the key of \(file); `meridian certs issue` replaces both.")
       }
     }
-    guard isForced || !old.holds(forHours: old.days * 12) else { return false }
+    guard isDue else { return false }
     let new = try issuer(of: name).issue(
       commonName: name, dnsNames: subject.dnsNames, ipAddresses: subject.ipAddresses, days: max(1, old.days))
     try CertificateHistory(of: file).keep(old)

@@ -152,6 +152,7 @@ final class LibraryContext: @unchecked Sendable {
       throw .configuration("the private key \(key) does not belong to the first certificate in \(chain).")
     }
     certificateEnd = certificates.map(\.expiresAtMs).min().map { CertificateEnd(file: chain, expiresAtMs: $0) }
+    certificateEnd?.startsAtMs = certificates.map(\.startsAtMs).max()
     guard role == .server else { return }
     guard meridian_ssl_ctx_can_serve(handle) == 1 else {
       throw .configuration(
