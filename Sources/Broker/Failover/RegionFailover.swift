@@ -5,6 +5,7 @@ import Election
 import EventLoops
 import Failover
 import LinkWire
+import MetadataStore
 import Ownership
 import PulsarWire
 import Telemetry
@@ -134,10 +135,14 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     return facts
   }
 
-  /// Why the region cannot store a message; empty if it can.
+  /// Why the region cannot store metadata or a message; empty if it can.
   package func testStorage() async -> String {
     do {
-      try await withTimeout(.seconds(5), on: broker.context.group.any()) { try await broker.checkStorage() }
+      try await withTimeout(.seconds(5), on: broker.context.group.any()) {
+        // A message in an open ledger needs no metadata.
+        try await broker.context.metadata.put(WriteCheck.key, Array("\(WallClock.nowMs())".utf8))
+        try await broker.checkStorage()
+      }
       return ""
     } catch { return "\(error)" }
   }

@@ -143,6 +143,7 @@ final class TopicRecordStore: @unchecked Sendable {
 
   /// Makes this the topic's owner and returns the record as the owner before left it.
   func claim(_ known: MetadataRecord?, _ confirmRight: () async throws -> Void) async throws -> TopicRecord {
+    var failure: TopicLogError = .fenced(topic: log.name)
     for attempt in 0..<10 {
       try await log.backoff(min(attempt, 3))
       let present = attempt == 0 && known != nil ? known : try await log.metadata.get(log.keys.topic)
@@ -161,7 +162,12 @@ final class TopicRecordStore: @unchecked Sendable {
         let claim: MetadataTransaction.Write = .init(
           key: log.keys.topic, value: try record.encoded(), expected: present.map { .exactly($0.version) } ?? .absent)
         recordVersion = try await log.metadata.commit(MetadataTransaction([claim] + (mark.map { [$0] } ?? [])))[0]
-      } catch MetadataError.versionMismatch, MetadataError.storage {
+      } catch let error as MetadataError {
+        switch error {
+        case .versionMismatch: failure = .fenced(topic: log.name)
+        case .storage: failure = .metadata(topic: log.name, reason: "\(error)")
+        default: throw error
+        }
         guard let now = try await log.metadata.get(log.keys.topic) else { continue }
         // Our own claim, whose answer was lost. With a lower epoch, it is only the record that `create` left.
         let stored: TopicRecord = try decode(now)
@@ -185,7 +191,7 @@ final class TopicRecordStore: @unchecked Sendable {
       }
       return record
     }
-    throw TopicLogError.fenced(topic: log.name)
+    throw failure
   }
 
   /// The write that begins the recovery of the first open ledger. It follows the claim, so only an owner makes it.

@@ -18,4 +18,17 @@ struct HealthTopicTests {
       #expect(try await region.metadata.keys(prefix: "/topics/") == ["/topics/healthcheck"])
     }
   }
+
+  @Test("names the metadata store if that refuses writes, before and after the log was opened")
+  func refusedMetadata() async throws {
+    try await TestRegion.with { region in
+      region.metadata.refuse("/topics/healthcheck")
+      #expect(await region.broker.failover.testStorage().contains("refused by a test"))
+      region.metadata.refuse(nil)
+      #expect(await region.broker.failover.testStorage() == "")
+      region.metadata.refuse("/region/health")
+      #expect(await region.broker.failover.testStorage().contains("refused by a test"))
+      region.metadata.refuse(nil)
+    }
+  }
 }

@@ -9,7 +9,7 @@ struct WriteCheck: Sendable {
   private static let interval: Duration = .seconds(2)
   /// A write that hangs for this long counts as failed until it ends.
   private static let limit: Milliseconds = 5000
-  private static let key: String = "/region/health"
+  static let key: String = "/region/health"
 
   let loader: TopicLoader
   let loop: any EventLoop
