@@ -28,7 +28,7 @@ extension StandaloneConfiguration {
       "Interval, in seconds, between deduplication snapshots of a topic."),
     .integer(
       "brokerDeduplicationMaxNumberOfProducers", \.broker.brokerDeduplicationMaxNumberOfProducers, 1...10_000_000,
-      "Maximum number of producers per topic for which deduplication state is kept."),
+      "Producers per topic that deduplication remembers. It forgets the longest silent, even if connected."),
     .limit(
       "maxProducersPerTopic", \.broker.defaults.maxProducersPerTopic,
       "Maximum number of producers per topic; 0 means no limit."),
