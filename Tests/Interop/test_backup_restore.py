@@ -310,3 +310,22 @@ def test_a_killed_restore_of_a_topic_that_another_region_deleted(tmp_path):
         verify("demo/orders", data)
     finally:
         mesh.down()
+
+
+@pytest.mark.skipif(not IS_FULL, reason="part of `make drills`")
+def test_a_topic_that_was_deleted_before_the_newest_base_needs_no_time(tmp_path):
+    vault = Vault(tmp_path)
+    with OffloadingRegion(tmp_path / "region", **QUICK) as region:
+        region.start().admin("PUT", "namespaces/public/shop")
+        region.admin("PUT", "persistent/public/shop/gone/subscription/s")
+        publish(region.url, "public/shop/gone", [b"kept"])
+        vault.enable(region.admin_url, "public/shop")
+        eventually(lambda: vault.manifests() and vault.series()[0]["windows"])
+        region.admin("DELETE", "persistent/public/shop/gone?force=true")
+        eventually(lambda: vault.series()[0]["deletions"])
+        vault.enable(region.admin_url, "public/shop", "--keep", "10s")
+        eventually(lambda: vault.series()[0]["bases"] == 2, within=40, every=0.3)
+        vault.enable(region.admin_url, "public/shop", "--keep", "1h")
+        run("backup", "status", "public/shop", "--wait", "--admin-url", region.admin_url)
+        vault.restore(region.admin_url, "public/copy", "--topic", "gone")
+        assert read_all(region.url, "public/copy/gone") == [b"kept"]

@@ -117,7 +117,33 @@ package struct RestoreOperation: MeshOperation {
     var reader = CutReader(series: series, scope: wanted, loop: loop)
     if request.skipsDamaged { reader.damage = SkippedDamage(in: series, scope: reader.scope) }
     let cut: RestoreCut = try await reader.decide()
+    if reader.damage?.losses.isEmpty != false { try await requireNoEarlierDeletion(in: cut, of: series, wanted) }
     return try RestorePlan(request, of: cut, from: reader, to: region)
+  }
+
+  /// Throws if a requested topic was deleted before the base began, which a cut cannot know.
+  private func requireNoEarlierDeletion(in cut: RestoreCut, of series: SeriesReader, _ scope: CutScope) async throws {
+    guard !scope.topics.isEmpty, cut.survey.deletedAtMs == nil else { return }
+    let saved: [TopicName] = try cut.topics().map(\.name)
+    let unknown: Set<TopicName> = scope.topics.subtracting(saved).subtracting(cut.survey.deletions.latest.keys)
+    guard !unknown.isEmpty else { return }
+    var seen: Set<SavedTopicID> = []
+    var times = DeletionTimes()
+    try await series.forEachManifest(
+      from: series.firstNumber, through: scope.base.firstManifest - 1, onDamage: { _, _ in }
+    ) { manifest in
+      for deletion in manifest.deletions.sorted(by: { $0.atMs < $1.atMs }) {
+        guard let topic: SavedTopicID = deletion.topic, unknown.contains(topic.name.partitionedTopic),
+          seen.insert(topic).inserted
+        else { continue }
+        times.add(topic.name, atMs: deletion.atMs)
+      }
+      return true
+    }
+    guard let first = times.latest.min(by: { $0.value < $1.value }) else { return }
+    throw DeletedSubject(
+      subject: "topic \(first.key)", atMs: first.value, restoreAtMs: series.coverage.lastTime(before: first.value),
+      endMs: times.endMs, isEverything: scope.topics.count == 1)
   }
 
   private func scope(of series: SeriesReader, at timeMs: Int64?, in region: RestoreRegion) throws -> CutScope {

@@ -55,7 +55,9 @@ struct BackupVerifyCommand: AsyncParsableCommand {
         "If a topic was just re-created or restored, run 'meridian backup status NAMESPACE --wait' and repeat.\n")
     }
     guard verdict.isIntact else { throw ExitCode(1) }
-    if !json { Output.line("The backup is intact.") }
+    guard !json else { return }
+    let isBehind: Bool = verdict.series.contains { $0.unsavedFromMs != nil }
+    Output.line("The backup is intact." + (isBehind ? " The region has newer messages that are not saved." : ""))
   }
 
   private func verify() async throws -> Verdict {
@@ -124,6 +126,10 @@ struct BackupVerifyCommand: AsyncParsableCommand {
     if let counts = report.comparison {
       Output.line(
         "  Entries:  \(counts.equalEntries) equal in the region, \(counts.entriesOnlyInBackup) no longer stored there")
+    }
+    if let timeMs = report.unsavedFromMs {
+      Output.line(
+        "  Unsaved:  messages from \(BackupWindow.time(timeMs)) on; see 'meridian backup status \(series.namespace)'")
     }
     if let warning = report.warning { Output.line("  Warning:  \(warning)") }
     if !report.problems.isEmpty { Output.line("  Problems: \(report.problems.count + report.unlistedProblems)") }

@@ -98,6 +98,8 @@ import Verification
       $0.log.append(WrittenSeries.entry(5))
     }
     #expect(moved.problems == [] && moved.comparison == .init(equalEntries: 3, entriesOnlyInBackup: 2))
+    #expect(moved.unsavedFromMs != nil)
+    #expect(try await compare { _ in }.unsavedFromMs == nil)
     let start =
       "persistent://acme/orders/created differs after -1:-1 through 3:4: the backup has 5 entries, and region us has"
     #expect(try await compare { $0.log.remove(at: 2) }.problems == ["\(start) 4"])

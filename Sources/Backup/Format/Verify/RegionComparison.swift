@@ -27,6 +27,8 @@ package struct RegionComparison {
   private static let clockSkewMs: Int64 = 5000
 
   private(set) var counts: Counts = .init()
+  /// When the region stored its first message that the backup does not have yet.
+  private(set) var unsavedFromMs: Int64?
   private let reader: SeriesReader
   private let region: VerifiedNamespace
   private let deleted: Set<SavedTopicID>
@@ -104,11 +106,13 @@ package struct RegionComparison {
   }
 
   /// The region's first message after the saved ones must be newer than the window.
-  private func unsaved(in topic: TopicName, after end: Position, windowEndMs: Int64) async throws -> [String] {
+  private mutating func unsaved(in topic: TopicName, after end: Position, windowEndMs: Int64) async throws -> [String] {
     let copy: TopicCopy = try await region.site.copy(of: topic)
     let rest: RangeDigest? = try await region.site.digest(
       of: topic, after: max(end, copy.retention.trimmedThrough), through: copy.end, stopsEarly: true)
-    guard let timeMs = rest?.firstStoredAtMs, timeMs < max(0, windowEndMs) - Self.clockSkewMs else { return [] }
+    guard let timeMs = rest?.firstStoredAtMs else { return [] }
+    unsavedFromMs = min(unsavedFromMs ?? .max, timeMs)
+    guard timeMs < max(0, windowEndMs) - Self.clockSkewMs else { return [] }
     return [
       "the backup lacks messages of \(topic) that region \(region.origin.region) stored from \(BackupWindow.time(timeMs)) on"
     ]

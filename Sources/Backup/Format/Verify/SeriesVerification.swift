@@ -12,6 +12,8 @@ package struct SeriesVerification {
     package var packs: Int = 0
     package var bytes: Int64 = 0
     package var comparison: RegionComparison.Counts?
+    /// When the compared region stored its first message that is not in the backup.
+    package var unsavedFromMs: Int64?
     package var warning: String?
     package private(set) var problems: [String] = []
     package private(set) var unlistedProblems: Int = 0
@@ -51,7 +53,7 @@ package struct SeriesVerification {
     guard let region, report.problems.isEmpty else { return report }
     var comparison = RegionComparison(reader, with: region, deleted: verification.deleted)
     for difference in try await comparison.run(progress) { report.note(difference) }
-    report.comparison = comparison.counts
+    (report.comparison, report.unsavedFromMs) = (comparison.counts, comparison.unsavedFromMs)
     return report
   }
 
