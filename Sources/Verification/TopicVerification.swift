@@ -19,6 +19,7 @@ struct TopicVerification: Sendable {
   init(starting topic: TopicName, _ verifier: Verifier) async throws {
     (self.topic, self.verifier) = (topic, verifier)
     survey = TopicSurvey(try await copies(in: Array(verifier.sites.keys)))
+    survey.denied = verifier.denied
     deadline = .now() + verifier.wait
   }
 

@@ -22,6 +22,8 @@ package struct Verifier: Sendable {
   package var wait: TimeAmount = .seconds(10)
   /// Regions whose absence from the sites does not affect the verdict.
   package var excluded: Set<String> = []
+  /// The regions that each origin last kept its messages out of.
+  package var denied: [String: Set<String>] = [:]
   /// Why a region is not among the sites.
   package var absence: @Sendable (String) -> String = { _ in "it is unreachable" }
   /// Gets the entries read, and an estimate of their total. Calls do not overlap.

@@ -278,3 +278,19 @@ def test_a_topic_that_is_deleted_only_in_the_active_region_is_reported(tmp_path)
         cli(sites, f"replication refill {TOPIC} --region us --replace --yes")
         eventually(lambda: cli(sites, "lag"), 60, 1)
         assert entries(us) == 10
+
+
+def test_a_refill_keeps_the_residency_rule_of_a_lost_origin(tmp_path):
+    with Sites(tmp_path, ("us", "eu", "ap")) as sites:
+        us, eu, ap = sites.all
+        enable(sites)
+        us.admin("POST", "namespaces/acme/orders/enforcedResidencyDeny", ["ap"])
+        eventually(lambda: "us withholds" in sites.run("lag", "--context", "eu", code=None))
+        publish(us, range(3))
+        eventually(lambda: eu.admin("GET", "persistent/acme/orders") and entries(eu) == 3)
+        us.kill()
+        refill = "replication refill acme/orders --region ap --allow-producers --yes"
+        assert "use --without us" in cli(sites, f"{refill} --lost us", code=1)
+        cli(sites, f"{refill} --without us")
+        assert entries(ap) == 0
+        assert "lacks" not in cli(sites, "verify acme/orders --exclude us", code=None)

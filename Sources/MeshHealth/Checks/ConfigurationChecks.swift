@@ -70,9 +70,9 @@ struct ConfigurationChecks {
       source.namespaces.flatMap { state in
         statuses.filter { state.destinations.contains($0.region) }.compactMap { destination -> Finding? in
           let (from, to): (String, String) = (source.region, destination.region)
-          guard let other = destination.state(of: state.namespace), !other.destinations.contains(from) else {
-            return nil
-          }
+          guard let other = destination.state(of: state.namespace), !other.destinations.contains(from),
+            !other.excluded.contains(from)
+          else { return nil }
           return Finding(
             .oneSided, .notice, of: .init(namespace: state.namespace),
             "\(from) replicates to \(to), but \(to) "

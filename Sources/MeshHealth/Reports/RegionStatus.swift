@@ -208,6 +208,8 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var destinations: [String] = []
   /// The regions that it or one of its topics lists but must not send to, each with the cause.
   package var withheld: [String: String]?
+  /// The regions that a residency rule denies, listed or not; nil if there are none, and from an earlier release.
+  package var denied: [String]?
   package var hasRetention: Bool = false
   /// How many more failovers are possible; nil before the first one.
   package var epochsLeft: Int?
@@ -229,6 +231,9 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var clients: ClientCount?
 
   package init(namespace: String) { self.namespace = namespace }
+
+  /// The regions that a rule keeps its messages out of.
+  var excluded: Set<String> { Set(denied ?? []).union((withheld ?? [:]).keys) }
 
   /// A lower bound of the JSON's size. The constants stand for keys and punctuation.
   var leastSize: Int {

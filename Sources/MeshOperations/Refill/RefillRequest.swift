@@ -81,6 +81,7 @@ package struct RefillRequest: Sendable {
     if let unknown = (lost + omitted).first(where: { !named.contains($0) && !plan.origins.contains($0) }) {
       throw MeshError("\(unknown) is not a region of \(namespace), and no source has messages from it")
     }
+    let unchecked: [String] = try await requireResidency(of: plan, senders: senders)
     if let refusal = plan.refusal { throw MeshError(refusal) }
     let setup: RefillSetup = try await RefillSetup(plan, of: namespace, target: target, sources: sources)
     let strangers: [String] = plan.origins.subtracting(named).subtracting(gone).subtracting(omitted).sorted().map {
@@ -88,7 +89,7 @@ package struct RefillRequest: Sendable {
     }
     return Proposal(
       plan: plan, setup: setup, regions: senders + [target],
-      findings: (plan.warnings + setup.warnings + strangers).map { Finding(.operation, .warning, $0) })
+      findings: (plan.warnings + setup.warnings + strangers + unchecked).map { Finding(.operation, .warning, $0) })
   }
 
   func coordinator(target: String, regions: [RegionClient]) -> RefillCoordinator {
@@ -112,6 +113,40 @@ package struct RefillRequest: Sendable {
     return state
   }
 
+  /// Throws if a source would forward messages that their origin keeps out of the target (R3). Returns a warning for
+  /// each lost origin whose rules are unknown.
+  private func requireResidency(of plan: RefillPlan, senders: [RegionClient]) async throws -> [String] {
+    var reports: [MeshReports] = []
+    for region in senders {
+      if let answer: MeshReports = try await region.find(AdminPath.meridian(["mesh", "reports"])) {
+        reports.append(answer)
+      }
+    }
+    let rules: OriginRules = OriginRules(of: namespace.description, in: reports)
+    let target: String = plan.order.region
+    let held: [RefillTopic.Origin] = plan.topics.flatMap(\.sources.values).flatMap(\.watermarks)
+    var warnings: [String] = []
+    for origin in plan.origins.subtracting([target]).sorted() {
+      let isLost: Bool = plan.order.lostRegions.contains(origin)
+      guard let denied = rules.denied[origin], let incarnation = rules.incarnations[origin] else {
+        if isLost {
+          warnings.append(
+            "No source knows the residency rules of \(origin). Check that its messages may enter \(target)")
+        }
+        continue
+      }
+      guard denied.contains(target) else { continue }
+      let rule: String = "a rule of \(origin) keeps its messages of \(namespace) out of \(target)"
+      // The sources forward an earlier incarnation's messages even if its region is left out.
+      let current: String = "\(incarnation)"
+      if held.contains(where: { $0.region == origin && $0.incarnation != current }) {
+        throw MeshError("\(rule), but a refill would send those from before \(origin) was rebuilt")
+      }
+      if isLost { throw MeshError("\(rule). To refill the other messages, use --without \(origin) instead of --lost") }
+    }
+    return warnings
+  }
+
   private func sources(among senders: [RegionClient], of target: String) async throws -> [RegionClient] {
     var sources: [RegionClient] = []
     for region in senders {
@@ -127,7 +162,7 @@ package struct RefillRequest: Sendable {
       else {
         throw MeshError(
           "region \(region.name) may not send \(namespace) to \(target): check its residency rules, and the allowed "
-            + "clusters of the tenant and the namespace")
+            + "clusters of the tenant and the namespace. To refill without its messages, add --without \(region.name)")
       }
       if let relay = policies.relay, relay.contains(region.name), relay.contains(target),
         !relay.isLinked(region.name, target)

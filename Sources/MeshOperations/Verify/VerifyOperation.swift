@@ -1,3 +1,4 @@
+import AdminClient
 import Catalog
 import EventLoops
 import MeshHealth
@@ -72,9 +73,23 @@ package struct VerifyOperation: MeshOperation {
     for region in plan.answers.all { sites[region.client.name] = region }
     var verifier: Verifier = Verifier(sites: sites, bytesPerSecond: bytesPerSecond)
     (verifier.excluded, verifier.wait, verifier.export) = (excluded, TimeAmount(wait), export)
+    verifier.denied = await absentRules(plan.answers)
     verifier.absence = { plan.answers.absence(of: $0) }
     verifier.progress = { progress(Progress(done: $0, total: $1)) }
     return try await verifier.verify(plan.topics, omissions: plan.omissions)
+  }
+
+  /// The regions that each origin denies, if one of the namespace's regions has not answered.
+  private func absentRules(_ answers: RegionAnswers<VerifyRegion>) async -> [String: Set<String>] {
+    let peers: [String] = answers.all.flatMap { ($0.listing.destinations ?? []) + $0.sources }
+    guard peers.contains(where: { answers[$0] == nil }) else { return [:] }
+    let path: String = AdminPath.meridian(["mesh", "reports"])
+    var reports: [MeshReports] = []
+    for region in answers.all {
+      // Without the reports, which a tenant admin may not read, withheld messages count as missing.
+      if let answer = try? await region.client.client.get(path, as: MeshReports.self) { reports.append(answer) }
+    }
+    return OriginRules(of: namespace.description, in: reports).denied
   }
 
   /// The names or addresses that affect the verdict even if no listed topic needs them.

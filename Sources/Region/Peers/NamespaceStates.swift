@@ -88,6 +88,8 @@ final class NamespaceStates: Sendable {
       return state
     }
     state.destinations = broker.policies.replicationPlan(in: name)?.remoteClusters.sorted() ?? []
+    let denied: Set<String> = broker.policies.replicationPlan(in: name)?.residencyDenied ?? []
+    if !denied.isEmpty { state.denied = denied.sorted() }
     state.relay = broker.policies.replicationPlan(in: name)?.relay.map { RelayPosition(of: local, in: $0) }
     state.active = policies.home.map(NamespaceState.Activation.init)
     state.sharedAddress = policies.sharedAddress

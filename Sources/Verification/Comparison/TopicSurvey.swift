@@ -15,6 +15,8 @@ struct TopicSurvey: Sendable {
   private let initial: [String: TopicCopy]
   /// The latest state, by region.
   var copies: [String: TopicCopy]
+  /// The regions that each origin last kept its messages out of. It counts only if the origin cannot be asked.
+  var denied: [String: Set<String>] = [:]
   /// How far each region's log must be read; empty before ``fixStoredEnds()``.
   private var storedEnds: [String: Position] = [:]
 
@@ -75,6 +77,7 @@ struct TopicSurvey: Sendable {
     if let source = copies[origin.region], source.hasNamespace {
       return source.destinations[region] != nil || (source.origin != origin && hasReceived) ? .owed : .notOwed
     }
+    if denied[origin.region]?.contains(region) == true { return .notOwed }
     if hasReceived || copy.destinations[origin.region] != nil { return .owed }
     let isPeerOfHolder: Bool = copies.values.contains {
       $0.watermark(of: origin) > .earliest && $0.destinations[region] != nil
