@@ -28,13 +28,31 @@ struct LedgerObject: Sendable {
 
   func readIndex() async throws -> ObjectIndex {
     try await naming {
-      let size: Int64 = try await store.size(of: key)
-      guard size > 0 else { throw FormatError(.damaged, "it is empty") }
-      var tail: ByteBuffer = try await store.read(key, range: max(0, size - Self.tailBytes)..<size)
-      let length: Int64 = Int64(try ObjectIndex.encodedLength(tail: tail, of: ledger))
-      if length > tail.readableBytes, length <= size { tail = try await store.read(key, range: size - length..<size) }
+      let (tail, size): (ByteBuffer, Int64) = try await readTail(of: ledger)
       return try ObjectIndex(tail: tail, objectSize: size, of: ledger)
     }
+  }
+
+  /// The ledger with the topic, entries and size that the object states.
+  func describe() async throws -> ArchivedLedger {
+    try await naming { () async throws -> ArchivedLedger in
+      var found: ArchivedLedger = ledger
+      // This limits the index to a million blocks.
+      found.entries = 1 << 20
+      let tail: ByteBuffer = try await readTail(of: found).tail
+      let stated: (topic: String, entries: Int64, size: Int64) = try ObjectIndex.described(by: tail)
+      (found.topic, found.entries, found.size) = (stated.topic, stated.entries, stated.size)
+      return found
+    }
+  }
+
+  private func readTail(of ledger: ArchivedLedger) async throws -> (tail: ByteBuffer, size: Int64) {
+    let size: Int64 = try await store.size(of: key)
+    guard size > 0 else { throw FormatError(.damaged, "it is empty") }
+    var tail: ByteBuffer = try await store.read(key, range: max(0, size - Self.tailBytes)..<size)
+    let length: Int64 = Int64(try ObjectIndex.encodedLength(tail: tail, of: ledger))
+    if length > tail.readableBytes, length <= size { tail = try await store.read(key, range: size - length..<size) }
+    return (tail, size)
   }
 
   /// Reads consecutive blocks in one request, without checking them.

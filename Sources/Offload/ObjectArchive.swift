@@ -40,6 +40,40 @@ package struct ObjectArchive: LedgerArchive {
     }
   }
 
+  package func measure(_ ledger: ArchivedLedger) async throws -> ArchivedLedger? {
+    do {
+      var found: ArchivedLedger = try await object(of: ledger).describe()
+      // A read notices if the object names another topic.
+      found.topic = ledger.topic
+      return found
+    } catch let error as OffloadError where error.kind == .missing {
+      return nil
+    }
+  }
+
+  /// All of this region's objects, without their entries and sizes.
+  package func copies() async throws -> [ArchivedLedger] {
+    var copies: [ArchivedLedger] = []
+    var budget: ListingBudget = ListingBudget(idlePages: 10_000)
+    var next: String?
+    repeat {
+      let page: ObjectPage<StoredObject> = try await objects.list(prefix: engine.keys.prefix, page: next)
+      for item in page.items {
+        guard let parsed: ObjectKeys.Parsed = engine.keys.parse(item.key) else { continue }
+        let copy: ArchivedLedger = ArchivedLedger(
+          topic: parsed.topic ?? "", ledgerID: parsed.ledgerID, entries: 0, size: 0, token: parsed.token, store: store)
+        if parsed.topic == nil {
+          copies.append(try await LedgerObject(ledger: copy, key: item.key, store: objects).describe())
+        } else {
+          copies.append(copy)
+        }
+      }
+      next = page.next
+      if next != nil { try budget.spend(lastKey: page.items.last?.key, in: objects.name) }
+    } while next != nil
+    return copies
+  }
+
   /// Like ``checkAccess(within:)``, in the share of a namespace, all of whose topics may ask at once.
   package func checkAccess(for namespace: String) async throws {
     try await withTimeout(.seconds(5), on: engine.group.next()) { () async throws -> Void in

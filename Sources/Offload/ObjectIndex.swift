@@ -59,6 +59,23 @@ struct ObjectIndex: Hashable, Sendable {
     return length + trailerBytes
   }
 
+  /// What the index at the end of `tail` says about its ledger. Reading the object checks it.
+  static func described(by tail: ByteBuffer) throws(FormatError) -> (topic: String, entries: Int64, size: Int64) {
+    let (length, checksum): (Int, UInt32) = try trailer(of: tail)
+    let start: Int = tail.writerIndex - trailerBytes - length
+    guard start >= tail.readerIndex, var bytes = tail.getSlice(at: start, length: length),
+      CRC32C.checksum(bytes) == checksum, bytes.readSlice(length: identityBytes - 4) != nil,
+      let nameLength: UInt32 = bytes.readInteger(), let name = bytes.readBytes(length: Int(nameLength))
+    else { throw FormatError(.damaged, "its index is invalid") }
+    var index: ObjectIndex = ObjectIndex()
+    while let size: UInt32 = bytes.readInteger(), let count: UInt32 = bytes.readInteger(),
+      let sum: UInt32 = bytes.readInteger()
+    {
+      index.append(length: Int(size), entries: Int(count), checksum: sum)
+    }
+    return (String(decoding: name, as: UTF8.self), index.entries, index.payloadBytes)
+  }
+
   private static func trailer(of tail: ByteBuffer) throws(FormatError) -> (length: Int, checksum: UInt32) {
     guard tail.readableBytes >= trailerBytes, tail.getInteger(at: tail.writerIndex - 8) == magic,
       let length: UInt32 = tail.getInteger(at: tail.writerIndex - 20),

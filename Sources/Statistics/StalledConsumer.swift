@@ -1,4 +1,5 @@
-/// A consumer that was sent messages and has acknowledged none, where its message IDs may have fallen.
+/// A consumer that was sent messages and has acknowledged none, where its message IDs may have fallen. Or a
+/// subscription whose reads keep failing.
 package struct StalledConsumer: Codable, Hashable, Sendable {
   /// The most that a region reports.
   private static let maximumCount: Int = 20
@@ -9,6 +10,8 @@ package struct StalledConsumer: Codable, Hashable, Sendable {
   package var address: String
   /// Since it was sent its first message.
   package var seconds: Int64
+  /// Why reads have been failing for `seconds`.
+  package var readFailure: String?
 
   package init(topic: String, subscription: String, consumer: String, address: String, seconds: Int64) {
     (self.topic, self.subscription, self.consumer) = (topic, subscription, consumer)

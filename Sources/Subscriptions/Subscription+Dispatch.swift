@@ -319,6 +319,7 @@ extension Subscription {
     case .success(let entries):
       guard readAhead.received(entries, for: request) else { return }
       retryDelay = .milliseconds(100)
+      if !entries.isEmpty { readFailure = nil }
       cursor.readPosition = readAhead.next
       if !entries.isEmpty { dispatch() }
       if !readAhead.isEmpty { settleReadAhead() }
@@ -369,6 +370,9 @@ extension Subscription {
   private func retry(after error: TopicLogError) {
     guard error.allowsAnotherRead, !isRetryScheduled, state != .closed else { return }
     isRetryScheduled = true
+    let nowMs: Int64 = WallClock.nowMs()
+    let firstMs: Int64? = readFailure.flatMap { nowMs - $0.lastMs < 60_000 ? $0.firstMs : nil }
+    readFailure = (firstMs ?? nowMs, nowMs, "\(error)")
     logger.warning(
       "failed to read entries for subscription; retrying in \(retryDelay)",
       metadata: [

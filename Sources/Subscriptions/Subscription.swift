@@ -64,6 +64,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   var needsAnotherRound = false
   var retryDelay = TimeAmount.milliseconds(100)
   var isRetryScheduled = false
+  /// The reads that have failed since the last one that returned entries.
+  package internal(set) var readFailure: (firstMs: Int64, lastMs: Int64, reason: String)?
   /// Whether a read for the index of delayed entries is in flight or waits for its retry.
   var isRefillingDelayed: Bool = false
   @Rare var delayTimer: (dueMs: Int64, task: Scheduled<Void>)?

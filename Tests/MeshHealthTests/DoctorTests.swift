@@ -63,6 +63,8 @@ import Transport
       var us = Fixture.status("us")
       us.stalledConsumers = [.init(topic: "a/b/t", subscription: "s", consumer: "c", address: "host", seconds: seconds)]
       #expect(rows(us) == ["\(status) us: stalled consumer"])
+      us.stalledConsumers?[0].readFailure = "Ledger 7 has no entry 0."
+      #expect(rows(us) == ["fail us: stalled consumer"])
     }
   }
 

@@ -16,10 +16,12 @@ struct AdoptionSurvey: Sendable {
     var orphan: OrphanedLedger?
     var closedAtMs: Int64?
     var isOffloaded: Bool = false
+    var copy: ArchivedLedger?
   }
 
   private let operations: LedgerOperator
   private let log: Name
+  private let archive: ArchiveSearch?
   private let startedAtMs: Int64 = WallClock.nowMs()
   private var trails: [TransactionID: TransactionTrail] = [:]
   private var verdicts: [AdoptionVerdict] = []
@@ -33,15 +35,16 @@ struct AdoptionSurvey: Sendable {
   /// - Parameter chosen: the ledgers to adopt. Without any, the transactions of the topic's present log are decided.
   init(
     of topic: TopicName, adopting chosen: [OrphanSearch.Found], among all: [OrphanSearch.Found],
-    _ operations: LedgerOperator
+    _ operations: LedgerOperator, archive: ArchiveSearch?
   ) async throws {
+    self.archive = archive
     (self.operations, log) = (operations, Name(topic.storagePath))
     let record: MetadataRecord? = try await operations.metadata.get(TopicLog.Outline.root + topic.storagePath)
     var own: [Source] = try record.map { Self.sources(of: try TopicLog.Outline($0)) } ?? []
     // The ledger that was open at the backup has newer entries too.
     if let first: LedgerID = chosen.first?.report.ledgerId { own = own.filter { $0.id < first }.suffix(1) }
     own += chosen.map {
-      Source(id: $0.report.ledgerId, log: Name(topic.storagePath), place: .orphaned, orphan: $0.orphan)
+      Source(id: $0.report.ledgerId, log: Name(topic.storagePath), place: .orphaned, orphan: $0.orphan, copy: $0.copy)
     }
     for source in own { try await read(source, addsTransactions: true) }
     if let failed = unreadable.first(where: { $0.source.place == .orphaned }) {
@@ -145,13 +148,23 @@ struct AdoptionSurvey: Sendable {
       // A ledger that names no valid topic, or that this adoption omits, has evidence but belongs to no log.
       let owner: Name = Name(found.report.topic.flatMap { try? TopicName($0) }?.storagePath ?? "")
       return Source(
-        id: found.report.ledgerId, log: owner == log ? Name("") : owner, place: .orphaned, orphan: found.orphan)
+        id: found.report.ledgerId, log: owner == log ? Name("") : owner, place: .orphaned, orphan: found.orphan,
+        isOffloaded: found.report.store != nil, copy: found.copy)
     }
   }
 
   private mutating func read(_ source: Source, addsTransactions: Bool) async throws {
     var pages: LedgerPages = LedgerPages(source.id, orphan: source.orphan, operations)
     do {
+      if let archive, let copy: ArchivedLedger = try await storedCopy(of: source) {
+        var next: EntryID = 0
+        while next < copy.entries {
+          let page: [LedgerEntry] = try await archive.read(copy, from: next, maxEntries: 1024)
+          for entry in page { add(entry, of: source, addsTransaction: addsTransactions) }
+          next += EntryID(max(1, page.count))
+        }
+        return
+      }
       while let page: [LedgerEntry] = try await pages.next() {
         for entry in page { add(entry, of: source, addsTransaction: addsTransactions) }
       }
@@ -161,6 +174,15 @@ struct AdoptionSurvey: Sendable {
     } catch let error as LedgerError {
       unreadable.append((source, "\(error)"))
     }
+  }
+
+  /// A restored record may not say that a ledger has moved to tiered storage.
+  private func storedCopy(of source: Source) async throws -> ArchivedLedger? {
+    guard source.place != .orphaned, let archive,
+      let listed: ArchivedLedger = archive.listing.copies.first(where: { $0.ledgerID == source.id }),
+      try await operations.isAbsentFromBookies(source.id)
+    else { return source.copy }
+    return await archive.look(at: listed)?.copy
   }
 
   private mutating func add(_ stored: LedgerEntry, of source: Source, addsTransaction: Bool) {

@@ -29,6 +29,11 @@ struct OrphanAdoption: Sendable {
     var incompleteTopics: [String]
     /// The transactions that are aborted because their outcome is unknown.
     var abortedTransactions: [String]
+    /// The ledgers that the topic listed, but that no longer exist.
+    var droppedLedgers: [LedgerID]
+    /// Those that it listed on the bookies, but that only tiered storage has.
+    var offloadedLedgers: [LedgerID]
+    var warnings: [String]
   }
 
   private struct Part {
@@ -57,14 +62,35 @@ struct OrphanAdoption: Sendable {
     guard try await operations.metadata.get("/admin/namespaces/\(topic.namespace)") != nil else {
       throw AdminFailure(404, "Namespace \(topic.namespace) does not exist: create it first")
     }
-    guard try await !TopicLog.hasCursor(subscription, of: topic.storagePath, in: operations.metadata) else {
+    let all: [OrphanSearch.Found] = try await search.all()
+    let repair: ChainRepair = try await ChainRepair(of: source, search)
+    // An object's key and index name its topic, so no other topic can read it.
+    let omitted: [OrphanReport] = all.filter {
+      $0.report.store != nil && isMeant($0, source, ids) && $0.copy.map { Name($0.topic) } != Name(topic.storagePath)
+    }.map(\.report)
+    let omittedIDs: Set<LedgerID> = Set(omitted.map(\.ledgerId))
+    let chosen: [OrphanSearch.Found] = try await chosen(
+      among: all.filter { !omittedIDs.contains($0.report.ledgerId) }, source, ids?.subtracting(omittedIDs))
+    if !chosen.isEmpty || repair.isEmpty,
+      try await TopicLog.hasCursor(subscription, of: topic.storagePath, in: operations.metadata)
+    {
       throw AdminFailure(409, "Subscription \(subscription) already exists on \(topic); choose another name")
     }
-    let all: [OrphanSearch.Found] = try await search.all()
-    let chosen: [OrphanSearch.Found] = try await chosen(among: all, source, ids)
-    let survey: AdoptionSurvey = try await AdoptionSurvey(of: source, adopting: chosen, among: all, operations)
-    guard !chosen.isEmpty || !survey.correctedTopics.isEmpty else {
-      throw AdminFailure(404, "No orphaned ledgers found for \(source)")
+    var losses: [String] = repair.refusals
+    for report in omitted {
+      let reason: String = report.problem ?? "only its own topic can read it"
+      losses.append("Ledger \(report.ledgerId) is only in tiered storage, and cannot be attached: \(reason)")
+    }
+    guard allowsLoss || losses.isEmpty else {
+      let more: String = losses.count > 10 ? " (and \(losses.count - 10) more)" : ""
+      throw AdminFailure(
+        409, losses.prefix(10).joined(separator: ". ") + "\(more). Add --allow-loss to continue without those messages")
+    }
+    let survey: AdoptionSurvey = try await AdoptionSurvey(
+      of: source, adopting: chosen, among: all, operations, archive: search.archive)
+    guard !chosen.isEmpty || !survey.correctedTopics.isEmpty || !repair.isEmpty else {
+      let notes: [String] = ["No orphaned ledgers found for \(source)"] + repair.warnings
+      throw AdminFailure(404, notes.joined(separator: "; "))
     }
     if !allowsLoss {
       let forView: String? = try await viewRefusal(chosen, of: source)
@@ -74,28 +100,36 @@ struct OrphanAdoption: Sendable {
     var parts: [Part] = []
     for found in chosen { parts.append(try await settle(found)) }
     parts = try await withoutRepetition(parts)
-    guard !parts.isEmpty || chosen.isEmpty else {
+    guard !parts.isEmpty || chosen.isEmpty || !repair.isEmpty else {
       throw AdminFailure(
         404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
     }
     if !isDryRun {
       try await survey.store()
+      if !repair.isEmpty {
+        try await TopicLog.correct(
+          source.storagePath, dropping: repair.dropped, moving: repair.moved, in: operations.metadata)
+      }
       try await give(parts)
     }
     return Outcome(
       topic: topic.description,
       ledgers: parts.map { .init(ledgerId: $0.id, entries: $0.last + 1, length: $0.length) },
       subscription: subscription, dryRun: isDryRun, correctedTopics: survey.correctedTopics,
-      incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description))
+      incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description),
+      droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID), warnings: losses + repair.warnings
+    )
+  }
+
+  private func isMeant(_ found: OrphanSearch.Found, _ source: TopicName, _ ids: Set<LedgerID>?) -> Bool {
+    guard let ids else { return found.report.topic.map { Name($0) } == Name(source.description) }
+    return ids.contains(found.report.ledgerId)
   }
 
   private func chosen(among all: [OrphanSearch.Found], _ source: TopicName, _ ids: Set<LedgerID>?) async throws
     -> [OrphanSearch.Found]
   {
-    let chosen = all.filter { found in
-      guard let ids else { return found.report.topic.map { Name($0) } == Name(source.description) }
-      return ids.contains(found.report.ledgerId)
-    }
+    let chosen = all.filter { isMeant($0, source, ids) }
     if let missing = ids?.subtracting(chosen.map(\.report.ledgerId)).min() {
       throw AdminFailure(404, "Ledger \(missing) is not orphaned")
     }
@@ -155,7 +189,7 @@ struct OrphanAdoption: Sendable {
     let id = found.report.ledgerId
     guard let orphan = found.orphan else {
       let known = Part(found: found, last: found.report.entries - 1, length: found.report.length ?? 0)
-      if isDryRun { return known }
+      if isDryRun || found.copy != nil { return known }
       let ledger = try await operations.recover(id)
       return Part(found: found, last: ledger.lastEntry ?? known.last, length: ledger.length ?? known.length)
     }
@@ -208,6 +242,9 @@ struct OrphanAdoption: Sendable {
   /// The first entry of a ledger; nil if it has none.
   private func front(of id: LedgerID, _ parts: [Part]) async throws -> EntryHeader? {
     if let orphan = parts.first(where: { $0.id == id })?.found.orphan { return try await header(0, orphan) }
+    if let copy: ArchivedLedger = parts.first(where: { $0.id == id })?.found.copy, let archive = search.archive {
+      return try await archive.read(copy, from: 0, maxEntries: 1).first.flatMap { try? EntryHeader.parse($0.payload) }
+    }
     do {
       return try await operations.read(id, from: 0, through: 0).first.flatMap { try? EntryHeader.parse($0.payload) }
     } catch LedgerError.noSuchEntry {
@@ -248,9 +285,11 @@ struct OrphanAdoption: Sendable {
         orphan, through: part.last, length: part.length, createdMs: part.found.report.firstMs ?? WallClock.nowMs(),
         owner: topic.storagePath)
     }
-    let ledgers = parts.map {
-      TopicLog.AdoptedLedger(
-        ledgerID: $0.id, entries: $0.last + 1, size: $0.length, createdAtMs: $0.found.report.firstMs ?? 0)
+    let ledgers = parts.map { (part: Part) -> TopicLog.AdoptedLedger in
+      var ledger = TopicLog.AdoptedLedger(
+        ledgerID: part.id, entries: part.last + 1, size: part.length, createdAtMs: part.found.report.firstMs ?? 0)
+      ledger.copy = part.found.copy
+      return ledger
     }
     do {
       try await TopicLog.adopt(ledgers, into: topic.storagePath, keptBy: subscription, in: operations.metadata)

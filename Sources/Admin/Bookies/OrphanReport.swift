@@ -21,6 +21,8 @@ struct OrphanReport: Encodable, Sendable {
   var hasMetadata: Bool
   /// Why not all is known.
   var problem: String?
+  /// The place in tiered storage, if no bookie has it.
+  var store: String?
 
   /// Takes what the first and the last entry tell.
   mutating func describe(first: LedgerEntry?, last: LedgerEntry?) {

@@ -2,11 +2,13 @@ import Broker
 import Catalog
 import Bytes
 import Ledgers
+import TopicLog
 
 /// Ledgers that are nobody's: `/api/v1/ledger/orphaned` shows them, `/api/v1/ledger/adopt` gives them to a topic.
 struct OrphanRoutes {
   private struct Orphans: Encodable {
     var ledgers: [OrphanReport]
+    var warnings: [String]
   }
 
   private struct Wish: Decodable {
@@ -23,8 +25,12 @@ struct OrphanRoutes {
     let base = "\(BookieAdminRoutes.base)/ledger"
     routes.get("\(base)/orphaned", needs: .operate) { request in
       let topic = try request.query["topic"].map { Name(try TopicName($0).description) }
-      let found = try await Self.search(services).all().map(\.report)
-      return try .json(Orphans(ledgers: found.filter { topic == nil || $0.topic.map { Name($0) } == topic }))
+      let search: OrphanSearch = try await Self.search(services)
+      let found = try await search.all().map(\.report)
+      let failures: [String: String] = search.archive?.listing.failures ?? [:]
+      let warnings: [String] = failures.map { "failed to list the tiered storage of \($0.key): \($0.value)" }.sorted()
+      return try .json(
+        Orphans(ledgers: found.filter { topic == nil || $0.topic.map { Name($0) } == topic }, warnings: warnings))
     }
     routes.put("\(base)/adopt", needs: .operate) { request in
       guard let text = request.query["topic"] else { throw AdminFailure(400, "Missing query parameter: topic") }
@@ -43,6 +49,8 @@ struct OrphanRoutes {
   /// The bookies of this process look now, the others have looked when they started or last collected garbage.
   private static func search(_ services: BookieAdminServices) async throws -> OrphanSearch {
     for bookie in services.sources.bookies where bookie.isRunning { try await bookie.collectGarbage() }
-    return OrphanSearch(operations: try services.operations)
+    var search: OrphanSearch = OrphanSearch(operations: try services.operations)
+    if let broker: Broker = services.broker { search.archive = try await ArchiveSearch(broker.archives) }
+    return search
   }
 }

@@ -13,17 +13,23 @@ struct OrphanSearch: Sendable {
     var report: OrphanReport
     /// What bookies hold; nil: it has metadata.
     var orphan: OrphanedLedger?
+    /// Set if only tiered storage has it.
+    var copy: ArchivedLedger?
   }
 
   let operations: LedgerOperator
   /// A younger ledger may be on its way into its topic's record.
   var graceMs: Int64 = 60_000
+  /// Nil in a bookie's process.
+  var archive: ArchiveSearch?
 
   /// All of them, in the order of their ids.
   func all() async throws -> [Found] {
     var found: [Found] = []
     for orphan in try await operations.orphanedLedgers() { found.append(try await look(at: orphan)) }
     found += try await unlisted()
+    let onBookies: Set<LedgerID> = Set(found.map(\.report.ledgerId))
+    if let archive { found += try await archive.orphans(except: onBookies, in: operations.metadata) }
     return found.sorted { $0.report.ledgerId < $1.report.ledgerId }
   }
 

@@ -34,7 +34,9 @@ enum OrphanVerbs {
     func run() async throws {
       try await options.withSession("Searching for orphaned ledgers", timeout: .seconds(3600)) { session in
         let query = topic.map { [("topic", $0.name)] } ?? []
-        let found = try await session.send(.get(LedgersCommand.path("ledger/orphaned"), query: query))["ledgers"]
+        let answer = try await session.send(.get(LedgersCommand.path("ledger/orphaned"), query: query))
+        for warning in answer["warnings"].array { Output.note("\(warning.text)\n") }
+        let found = answer["ledgers"]
         if options.json { return try JSONOutput.print(found) }
         guard !found.array.isEmpty else {
           return print(
@@ -54,6 +56,7 @@ enum OrphanVerbs {
 
     private static func note(_ ledger: JSONValue) -> String {
       if ledger["problem"] != .null { return ledger["problem"].text }
+      if ledger["store"] != .null { return "only in tiered storage" }
       if ledger["hasMessages"] == .bool(false) {
         return "contains no messages: it is a cursor ledger or was written by another system"
       }
@@ -75,8 +78,8 @@ enum OrphanVerbs {
         already have newer ones; `meridian lag` then reports a gap.
 
         A transaction is committed in all its topics if any of them has its commit marker. The command therefore also \
-        reads the other topics' recent and orphaned ledgers, and reloads the topics that it corrects. For a topic \
-        without orphaned ledgers, it does only that.
+        reads the other topics' recent and orphaned ledgers, and reloads the topics that it corrects. It also \
+        removes the ledgers that were trimmed since the backup, and finds those that were offloaded.
 
         Example: meridian ledgers adopt demo/orders/created --dry-run
         Example: meridian ledgers adopt demo/orders/restored --of demo/orders/created
@@ -95,7 +98,7 @@ enum OrphanVerbs {
     @Option(help: "Name of the subscription created to retain the adopted messages.") var subscription = "adopted"
     @Flag(
       help:
-        "Continue even if an unreadable ledger may have a transaction's commit. Such transactions are aborted and listed. Also continue if the topic's compacted view cannot get the adopted keys."
+        "Continue even if an unreadable ledger may have a transaction's commit. Such transactions are aborted and listed. Also continue if ledgers are missing, or the compacted view would lack keys."
     )
     var allowLoss: Bool = false
     @Flag(help: "Run all checks without changing anything.") var dryRun = false
@@ -122,7 +125,7 @@ enum OrphanVerbs {
         let corrected: [TopicArgument] = try answer["correctedTopics"].array.map { try TopicArgument(reading: $0.text) }
         for changed in [topic] + corrected where !dryRun { await reload(changed, session) }
         if options.json { return try JSONOutput.print(answer) }
-        defer { printTransactions(answer) }
+        defer { printCorrections(answer) }
         guard !answer["ledgers"].array.isEmpty else { return print("\(topic.name) has no orphaned ledgers") }
         var table = Self.table
         for ledger in answer["ledgers"].array {
@@ -136,9 +139,12 @@ enum OrphanVerbs {
       }
     }
 
-    private func printTransactions(_ answer: JSONValue) {
+    private func printCorrections(_ answer: JSONValue) {
       let verb: String = dryRun ? "would be" : "were"
+      for warning in answer["warnings"].array { print(warning.text) }
       for (field, text) in [
+        ("droppedLedgers", "these ledgers no longer exist, and \(verb) removed from the topic"),
+        ("offloadedLedgers", "these ledgers have left the bookies, and \(verb) attached from tiered storage"),
         ("abortedTransactions", "these transactions \(verb) aborted, because their outcome is unknown"),
         (
           "correctedTopics",

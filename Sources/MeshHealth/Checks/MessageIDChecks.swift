@@ -54,7 +54,17 @@ struct MessageIDChecks {
   }
 
   private func finding(_ stalled: StalledConsumer, in region: String) -> Finding {
-    Finding(
+    if let reason: String = stalled.readFailure {
+      return Finding(
+        .stalledConsumer, .warning,
+        of: .init(region: region, namespace: (try? TopicName(stalled.topic))?.namespace.description),
+        "subscription \(stalled.subscription) has been unable to read \(stalled.topic) for "
+          + "\(Humanize.seconds(Double(stalled.seconds))): \(reason)",
+        remedy:
+          "Start any bookie or object store that is down. After a metadata restore, or if the ledger is lost, run "
+          + "`meridian ledgers adopt \(ShellWord.quoted(stalled.topic)) --context \(region)`.")
+    }
+    return Finding(
       .stalledConsumer, stalled.seconds < Self.stalledSeconds ? .notice : .warning,
       of: .init(region: region, namespace: (try? TopicName(stalled.topic))?.namespace.description),
       "consumer \(stalled.consumer) at \(stalled.address), of subscription \(stalled.subscription) on \(stalled.topic), "

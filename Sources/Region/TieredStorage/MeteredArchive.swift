@@ -59,6 +59,8 @@ struct MeteredArchive: LedgerArchive {
     counts.withLockedValue { $0.deletions += 1 }
   }
 
+  func measure(_ ledger: ArchivedLedger) async throws -> ArchivedLedger? { try await archive.measure(ledger) }
+
   private func countingFailure<Value>(of operation: String, _ body: () async throws -> Value) async throws -> Value {
     do {
       return try await body()

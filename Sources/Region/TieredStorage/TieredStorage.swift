@@ -73,6 +73,38 @@ final class TieredStorage: Sendable {
 }
 
 extension TieredStorage: LedgerArchives {
+  func list() async throws -> ArchiveListing {
+    // A restored registry lacks the places that were first used after the dump. Policies have the newest credentials.
+    var uses: [(namespace: String, place: String, key: OffloadPolicy.Key?)] = []
+    for (_, namespace, policy) in policies.requestedOffloadPolicies(broker: defaults) {
+      guard let target = try? policy.target(), try await allows(target, in: namespace) else { continue }
+      uses.append(("\(namespace)", target.place.identifier, target.key))
+    }
+    for record in try await registry.all() { uses.append((record.namespace, record.place, record.key)) }
+    var listing: ArchiveListing = ArchiveListing()
+    for place in Set(uses.map { $0.place }).sorted() {
+      let users = uses.filter { $0.place == place }
+      let namespaces: Set<String> = Set(users.map { $0.namespace })
+      var tried: Set<OffloadPolicy.Key?> = []
+      var failure: String?
+      for user in users where tried.insert(user.key).inserted {
+        do {
+          let found: [ArchivedLedger] = try await archive(at: OffloadPlace(identifier: place), key: user.key).copies()
+          // A tenant's store must not supply ledgers to other tenants.
+          listing.copies += found.filter {
+            namespaces.contains($0.topic.split(separator: "/").prefix(2).joined(separator: "/"))
+          }
+          failure = nil
+          break
+        } catch {
+          failure = "\(error)"
+        }
+      }
+      if let failure { for namespace in namespaces { listing.failures[namespace] = failure } }
+    }
+    return listing
+  }
+
   func destination(of path: String) async throws -> any LedgerArchive {
     let topic: TopicName = try TopicName(storagePath: path)
     // The cache may lack a policy that was just set through another broker.

@@ -13,6 +13,8 @@ extension TopicLog {
     public var size: Int64
     /// When it was made, in ms since 1970.
     public var createdAtMs: Int64
+    /// Set if only tiered storage has it.
+    package var copy: ArchivedLedger?
 
     /// A ledger of the given size.
     public init(ledgerID: Int64, entries: Int64, size: Int64, createdAtMs: Int64) {
@@ -97,8 +99,34 @@ extension TopicLog {
     }
   }
 
+  /// The entries that a topic's record gives each ledger of the log, its verified copy, and the topic's side ledgers.
+  package static func contents(of name: String, in metadata: any MetadataStore) async throws -> (
+    log: [(id: Int64, entries: Int64, copy: ArchivedLedger?, isOnBookies: Bool)], side: [Int64]
+  ) {
+    guard let present = try await metadata.get(TopicKeys(name: name).topic) else { return ([], []) }
+    let record: TopicRecord = try TopicRecord(present, of: name)
+    var log: [(id: Int64, entries: Int64, copy: ArchivedLedger?, isOnBookies: Bool)] = []
+    for segment in try record.segments(of: name) {
+      let copy: ArchivedLedger? = segment.location.isOffloaded ? segment.archived(in: name) : nil
+      log.append((segment.ledgerID, segment.entries, copy, segment.location.isOnBookies))
+    }
+    return (log, record.sideLedgers)
+  }
+
+  /// Repeats in a restored record the trimming and offloading that it has missed. Whoever has the topic open loses it.
+  package static func correct(
+    _ name: String, dropping dropped: [Int64], moving moved: [ArchivedLedger], in metadata: any MetadataStore
+  ) async throws {
+    let nowMs: Int64 = WallClock.nowMs()
+    try await insert([], name, metadata, nowMs) { record in
+      for copy in moved { record.move(to: copy, nowMs: nowMs) }
+      record.drop(Set(dropped))
+    }
+  }
+
   private static func insert(
-    _ ledgers: [AdoptedLedger], _ name: String, _ metadata: any MetadataStore, _ nowMs: Int64
+    _ ledgers: [AdoptedLedger], _ name: String, _ metadata: any MetadataStore, _ nowMs: Int64,
+    also change: @Sendable (inout TopicRecord) -> Void = { _ in }
   ) async throws {
     let key = TopicKeys(name: name).topic
     while true {
@@ -118,6 +146,8 @@ extension TopicLog {
       }
       record.ledgers.sort { $0.ledgerID < $1.ledgerID }
       record.condemnedLedgers.removeAll { id in ledgers.contains { $0.ledgerID == id } }
+      for copy in ledgers.compactMap(\.copy) { record.move(to: copy, nowMs: nowMs) }
+      change(&record)
       record.noteAdoption(of: ledgers.map(\.ledgerID), nowMs: nowMs)
       // Another owner: who has the log open must not write over this.
       record.epoch += 1
@@ -143,6 +173,33 @@ extension TopicRecord {
       if let ledger = Int64(key.dropFirst(adoptionPrefix.count)) { times[ledger] = Int64(value) }
     }
     return times
+  }
+
+  fileprivate mutating func move(to copy: ArchivedLedger, nowMs: Int64) {
+    guard let index: Int = ledgers.firstIndex(where: { $0.ledgerID == copy.ledgerID }) else { return }
+    let store: Int = stores.firstIndex { $0.utf8.elementsEqual(copy.store.utf8) } ?? stores.count
+    if store == stores.count { stores.append(copy.store) }
+    var ledger: Ledger = ledgers[index]
+    (ledger.entries, ledger.size) = (copy.entries, copy.size)
+    if ledger.closedAtMs == 0 { ledger.closedAtMs = nowMs }
+    ledger.offload = .with {
+      ($0.store, $0.token, $0.leftBookies) = (UInt32(store), copy.token, true)
+      $0.verifiedAtMs = 1
+    }
+    ledgers[index] = ledger
+    // Its metadata for the bookies may have been restored.
+    if !condemnedLedgers.contains(copy.ledgerID) { condemnedLedgers.append(copy.ledgerID) }
+  }
+
+  fileprivate mutating func drop(_ ids: Set<Int64>) {
+    let leading: [Ledger] = Array(ledgers.filter { $0.entries > 0 }.prefix { ids.contains($0.ledgerID) })
+    if let last: Ledger = leading.last {
+      let before: Position = hasTrimmedThrough ? trimmedThrough.position : .earliest
+      trimmedThrough = PositionRecord(max(before, Position(ledgerID: last.ledgerID, entryID: last.entries - 1)))
+    }
+    let present: [Int64] = ledgers.map(\.ledgerID).filter { ids.contains($0) && !condemnedLedgers.contains($0) }
+    condemnedLedgers += present
+    ledgers.removeAll { ids.contains($0.ledgerID) }
   }
 
   fileprivate mutating func noteAdoption(of adopted: [Int64], nowMs: Int64) {

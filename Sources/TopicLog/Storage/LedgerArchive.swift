@@ -34,6 +34,23 @@ package protocol LedgerArchive: Sendable {
 
   /// Deletes the copy and its unfinished uploads. Succeeds if there are none.
   func delete(_ ledger: ArchivedLedger) async throws
+
+  /// Returns the copy with the entries and size that it has in the store; nil if the store does not have it.
+  func measure(_ ledger: ArchivedLedger) async throws -> ArchivedLedger?
+}
+
+extension LedgerArchive {
+  package func measure(_ ledger: ArchivedLedger) async throws -> ArchivedLedger? { ledger }
+}
+
+/// What a region has in tiered storage.
+package struct ArchiveListing: Sendable {
+  /// Their entries and sizes are not known yet.
+  package var copies: [ArchivedLedger] = []
+  /// Why a store could not be listed, by the namespaces that use it.
+  package var failures: [String: String] = [:]
+
+  package init() {}
 }
 
 /// An archive's error that may concern the whole store.
@@ -55,13 +72,21 @@ package protocol LedgerArchives: Sendable {
   func destination(of topic: String) async throws -> any LedgerArchive
   /// The archive that holds a copy, even if the policy has changed or the topic is gone.
   func archive(holding ledger: ArchivedLedger) async throws -> any LedgerArchive
+  /// Lists every place that a namespace uses or has used.
+  func list() async throws -> ArchiveListing
+}
+
+extension LedgerArchives {
+  package func list() async throws -> ArchiveListing { ArchiveListing() }
 }
 
 extension ArchivedLedger {
   /// Every failure is `dataUnavailable`: a missing object must never look like a ledger that does not exist.
-  func read(from first: Int64, maxEntries: Int, maxBytes: Int, in archives: (any LedgerArchives)?) async -> Result<
-    LedgerEntries, LedgerError
-  > {
+  package func read(from first: Int64, maxEntries: Int, maxBytes: Int, in archives: (any LedgerArchives)?) async
+    -> Result<
+      LedgerEntries, LedgerError
+    >
+  {
     guard let archives else {
       return .failure(.dataUnavailable("ledger \(ledgerID) is offloaded, but this broker has no tiered storage"))
     }

@@ -26,6 +26,8 @@ package struct OffloadGarbage: Sendable {
 
   private func key(_ copy: ArchivedLedger) -> String { "\(Self.prefix)\(copy.ledgerID)-\(copy.token)" }
 
+  package func contains(_ copy: ArchivedLedger) async throws -> Bool { try await metadata.get(key(copy)) != nil }
+
   func add(_ copy: ArchivedLedger) async throws {
     try await metadata.put(key(copy), try ArchivedLedgerRecord(copy).serializedBytes())
   }

@@ -7,9 +7,21 @@ import TopicLog
 extension StalledConsumer {
   private static let leastMs: Int64 = 5000
 
-  /// The consumers of a replicated topic that may be discarding every message. On the topic's loop.
+  /// The consumers of a replicated topic that may be discarding every message, and the subscriptions that cannot read.
+  /// On the topic's loop.
   static func all(in topic: Topic) -> [StalledConsumer] {
     var all: [StalledConsumer] = []
+    for subscription in topic.subscriptions.values {
+      // Reads are retried only while a consumer waits.
+      guard let failure = subscription.readFailure, failure.lastMs - failure.firstMs >= leastMs,
+        WallClock.nowMs() - failure.lastMs < 60_000
+      else { continue }
+      var stalled: StalledConsumer = StalledConsumer(
+        topic: topic.name.description, subscription: subscription.name, consumer: "", address: "",
+        seconds: (failure.lastMs - failure.firstMs) / 1000)
+      stalled.readFailure = String(failure.reason.prefix(300))
+      all.append(stalled)
+    }
     for subscription in topic.subscriptions.values
     where subscription.type == .exclusive || subscription.type == .failover {
       for consumer in subscription.consumers where !consumer.hasAcknowledged {

@@ -172,6 +172,44 @@ struct OrphanRoutesTests {
     }
   }
 
+  @Test("replace the leading ledgers that the bookies have deleted, while a hole needs consent")
+  func trimmedSinceTheBackup() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      let loop = MultiThreadedEventLoopGroup.singleton.next()
+      var ids: [LedgerID] = []
+      for hasEntry in [false, true, false] {
+        let ledger = try await api.ledgers.createLedger(LedgerOptions(), on: loop)
+        let entry: ByteBuffer = try Self.entry(0)
+        if hasEntry {
+          _ = try await loop.flatSubmit {
+            let promise = loop.makePromise(of: EntryID.self)
+            ledger.append(entry, ByteBuffer()) { promise.completeWith($0.mapError { $0 as any Error }) }
+            return promise.futureResult
+          }.get()
+        }
+        _ = try await ledger.close()
+        ids.append(ledger.id)
+      }
+      let listed = ids.map { TopicLog.AdoptedLedger(ledgerID: $0, entries: 1, size: 1, createdAtMs: 1) }
+      var search = OrphanSearch(operations: LedgerOperator(client: api.ledgers))
+      search.archive = try await ArchiveSearch(nil)
+      let name = try TopicName(Self.topic)
+      let adoption = OrphanAdoption(
+        search: search, topic: name, subscription: "adopted", isDryRun: false, allowsLoss: false,
+        offloaded: { _ in nil })
+      try await TopicLog.adopt(Array(listed.prefix(2)), into: Self.log, keptBy: "work", in: api.metadata)
+      #expect(try await adoption.run(of: name, only: nil).droppedLedgers == [ids[0]])
+      let stored = try await StoredLog.read(name: Self.log, metadata: api.metadata)
+      #expect(stored?.trimmedThrough == Position(ledgerID: ids[0], entryID: 0))
+      #expect(stored?.cursors["work"]?.next == Position(ledgerID: ids[1], entryID: 0))
+
+      try await TopicLog.adopt([listed[2]], into: Self.log, keptBy: "more", in: api.metadata)
+      await #expect(throws: AdminFailure.self) { try await adoption.run(of: name, only: nil) }
+      #expect(try await TopicLog.ledgers(of: Self.log, in: api.metadata)?.log == [ids[1], ids[2]])
+    }
+  }
+
   /// Gives the topic a ledger that the bookies' metadata do not have, as after an offload.
   private static func listOffloaded(_ id: LedgerID, _ api: BookieAdminFixture) async throws {
     try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))

@@ -56,8 +56,10 @@ struct Restores: Sendable {
       try await commands.send("GET", AdminClient.path(of: topic) + "/stats", in: region.name)
     } catch let error as AdminClientError where error.status == 404 {
       sites.stage.note("OPERATOR finds no orphaned ledger of \(topic.localName)")
-    } catch let error as AdminClientError where !allowsLoss && "\(error)".contains("compacted view lacks") {
-      sites.stage.note("OPERATOR accepts that the view of \(topic.localName) lacks the adopted keys")
+    } catch let error as AdminClientError
+      where !allowsLoss && "\(error)".contains("--allow-loss") && !"\(error)".contains("outcome of")
+    {
+      sites.stage.note("OPERATOR accepts that \(topic.localName) lacks deleted messages, or its view the adopted keys")
       try await adopt(topic, in: region, allowsLoss: true)
     }
   }
