@@ -75,9 +75,9 @@ struct RegionChecks {
     guard let count = lag.unrecoverableLedgers[region] else { return [] }
     return [
       Finding(
-        .troubledMembers, .warning, of: .init(region: region),
-        "no bookie can provide some entries of \(Humanize.counted(count, "ledger"))",
-        remedy: RepairCommand.recoveringLedgers(in: region))
+        .doubt, .warning, of: .init(region: region),
+        "no bookie in \(region) can provide some entries of \(Humanize.counted(count, "ledger"))",
+        remedy: RepairCommand.recoveringLedgers(in: region), headline: "\(region) has unreadable messages")
     ]
   }
 
