@@ -48,8 +48,10 @@ final class CoordinatorJournal: @unchecked Sendable {
         name: name(of: coordinator), ledgers: loader.ledgers, metadata: loader.metadata, configuration: configuration,
         cache: EntryCacheBudget(limit: 0), on: loop, logger: loader.logger, confirmRight: confirmRight))
     do {
-      let history: CoordinatorHistory = try await opened.replay(after: lost)
-      return (opened, history)
+      do { return (opened, try await opened.replay(after: lost)) } catch {
+        guard let trimmed = try? await lastTrimmedLedger(of: coordinator, loader: loader) else { throw error }
+        return (opened, try await opened.replay(after: max(trimmed, lost ?? trimmed)))
+      }
     } catch {
       await opened.close()
       throw error
@@ -66,6 +68,15 @@ final class CoordinatorJournal: @unchecked Sendable {
         // An owner takes a ledger off the list before it deletes it.
         if try await listed().contains(id) { return id }
       }
+    }
+    return nil
+  }
+
+  /// The last ledger that restored metadata lists although the bookies have deleted it.
+  private static func lastTrimmedLedger(of coordinator: Int, loader: TopicLoader) async throws -> Int64? {
+    let bookies: LedgerOperator = LedgerOperator(client: loader.ledgers)
+    for ledger in try await TopicLog.contents(of: name(of: coordinator), in: loader.metadata).log.reversed() {
+      if ledger.entries > 0, try await bookies.isAbsentFromBookies(ledger.id) { return ledger.id }
     }
     return nil
   }
