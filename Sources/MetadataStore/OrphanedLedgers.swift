@@ -29,7 +29,11 @@ public enum OrphanedLedgers {
   public static func tell(_ ledgers: [Ledger], of bookie: String, to store: any MetadataStore) async throws {
     let prefix = "\(root)\(bookie)/"
     let sorted = ledgers.sorted { $0.ledgerID < $1.ledgerID }
-    var stale = Set(try await store.keys(prefix: prefix))
+    let earlier: [MetadataRecord] = try await store.list(prefix: prefix)
+    let known: Set<Int64> = Set(earlier.flatMap { Self.ledgers(in: $0) }.map(\.ledgerID))
+    // New orphans reveal a restore that no command has recorded, such as a copied directory.
+    if sorted.contains(where: { !known.contains($0.ledgerID) }) { try await RestoreMark.renew(in: store) }
+    var stale = Set(earlier.map(\.key))
     for start in stride(from: 0, to: sorted.count, by: count) {
       let key = "\(prefix)\(start / count)"
       let lines = sorted[start..<min(start + count, sorted.count)].map { line($0) }
@@ -45,11 +49,13 @@ public enum OrphanedLedgers {
     for record in try await store.list(prefix: root) {
       let path = record.key.dropFirst(root.count)
       guard let end = path.lastIndex(of: "/") else { continue }
-      found[String(path[..<end]), default: []] += record.value.split(separator: UInt8(ascii: "\n")).compactMap {
-        ledger($0)
-      }
+      found[String(path[..<end]), default: []] += ledgers(in: record)
     }
     return found
+  }
+
+  private static func ledgers(in record: MetadataRecord) -> [Ledger] {
+    record.value.split(separator: UInt8(ascii: "\n")).compactMap { ledger($0) }
   }
 
   private static func line(_ ledger: Ledger) -> String {

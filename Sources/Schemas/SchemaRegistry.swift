@@ -146,7 +146,7 @@ package final class SchemaRegistry: Sendable {
   private func append(to topic: TopicName, _ decide: (SchemaSet) throws -> Decision) async throws -> SchemaRecord? {
     let prefix: String = prefix(topic)
     let deadline: NIODeadline = .now() + Self.peerWait
-    var mustSkip: Bool = false
+    var (mustSkip, hasAskedPeers): (Bool, Bool) = (false, false)
     while true {
       let set: SchemaSet = try await read(prefix)
       let last: SchemaRecord? = set.numbered.last
@@ -154,11 +154,23 @@ package final class SchemaRegistry: Sendable {
       switch try decide(set) {
       case .keep(let known): return known
       case .add(let schema, let isDeletion):
+        let used: Int64 = try await store.notes(of: prefix).usedThrough ?? -1
         record = SchemaRecord(
-          version: (last?.version ?? -1) + 1, schema: schema, timestampMs: WallClock.nowMs(), isDeleted: isDeletion)
+          version: max(last?.version ?? -1, used) + 1, schema: schema, timestampMs: WallClock.nowMs(),
+          isDeleted: isDeletion)
       }
-      if let peers, try await isShared(topic, last: last) {
-        record.author = peers.local
+      if let peers, try await isShared(topic, last: last) { record.author = peers.local }
+      if let unused = try await replacement(for: record.version, of: topic) {
+        if let peers, !hasAskedPeers {
+          // A region that has versions refuses number 0, and sends its history before it answers.
+          _ = await peers.destinations(of: topic).concurrentMap { region in
+            await peers.claim(0, of: topic, in: region, incarnation: nil)
+          }
+          hasAskedPeers = true
+          continue
+        }
+        record.version = unused
+      } else if let peers, record.author != nil {
         let arbiters: [String]? = SchemaNumbering.arbiters(
           after: last, for: peers.local, peers: peers.destinations(of: topic))
         if let arbiters, !mustSkip {
@@ -177,6 +189,12 @@ package final class SchemaRegistry: Sendable {
       await peers?.announce(topic)
       return record
     }
+  }
+
+  /// The number to use instead of `version`, if a version that was lost in a restore may have that one.
+  package func replacement(for version: Int64, of topic: TopicName) async throws -> Int64? {
+    guard !topic.isSystemTopic, let mark = try await store.restoreMark() else { return nil }
+    return SchemaNumbering.replacing(version, afterRestore: mark)
   }
 
   /// Whether another region may know the topic's numbers. The receiver of one-way replication has no destinations.
@@ -258,13 +276,13 @@ package final class SchemaRegistry: Sendable {
   // MARK: Deleting
 
   /// Marks the topic's schema as deleted, and returns the version of the mark. With `force`, it removes this region's
-  /// versions. A replicated topic keeps the mark even then, so that no number is used again.
+  /// versions, but their numbers are not used again. A replicated topic keeps the mark even then.
   @discardableResult
   package func delete(_ topic: TopicName, force: Bool) async throws -> Int64? {
     let prefix: String = prefix(topic)
     // A forced deletion is also the way to get rid of a damaged record.
     if force, try await !isShared(topic, last: (try? await stored(topic))?.numbered.last) {
-      try await remove(topic)
+      try await remove(topic, keepsNumbers: true)
       return nil
     }
     let mark: SchemaRecord? = try await append(to: topic) {
@@ -283,14 +301,21 @@ package final class SchemaRegistry: Sendable {
   }
 
   /// Removes everything that this region knows about the schemas of a topic.
-  package func remove(_ topic: TopicName) async throws {
+  /// - Parameter keepsNumbers: whether the topic's messages remain, so that later versions need other numbers.
+  package func remove(_ topic: TopicName, keepsNumbers: Bool = false) async throws {
     let prefix: String = prefix(topic)
     let numbers: [Int64] = try await store.numbers(of: prefix)
     defer { index.forget(prefix) }
-    guard let highest = numbers.last else { return }
+    // Damaged notes must not prevent a removal.
+    let used: Int64? = try? await store.notes(of: prefix).usedThrough
+    guard let highest = numbers.last else {
+      if used != nil, !keepsNumbers { try await store.updateNotes(of: prefix) { $0.usedThrough = nil } }
+      return
+    }
     var notes: SchemaNotes = SchemaNotes()
-    notes.topicDeletedAtMs = WallClock.nowMs()
-    try await store.replaceNotes(of: prefix, with: peers?.destinations(of: topic).isEmpty == false ? notes : nil)
+    if keepsNumbers { notes.usedThrough = numbers.last(where: { $0 < SchemaNumbering.firstAlias }) ?? used }
+    if peers?.destinations(of: topic).isEmpty == false { notes.topicDeletedAtMs = WallClock.nowMs() }
+    try await store.replaceNotes(of: prefix, with: notes == SchemaNotes() ? nil : notes)
     for version in numbers { try await store.remove(version, of: prefix) }
     if highest >= SchemaNumbering.firstAlias { try await store.unlistAliases(of: prefix) }
   }

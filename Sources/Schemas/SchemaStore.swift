@@ -100,6 +100,8 @@ package struct SchemaStore: Sendable {
 
   // MARK: Notes
 
+  func restoreMark() async throws -> Int64? { try await RestoreMark.read(in: metadata) }
+
   func notes(of prefix: String) async throws -> SchemaNotes {
     try notes(in: await metadata.get(key(prefix, in: Self.notesRoot)))
   }

@@ -63,6 +63,7 @@ package final class RegionLineage: Sendable {
         if $0 != before { $0.restoredAtMs = WallClock.nowMs() }
       }
       guard record.isRestored, stored.copyRecord?.isRestored != true else { continue }
+      try await RestoreMark.renew(in: metadata)
       logger.warning(
         "this region was restored from an older copy; comparing its messages with the other regions",
         metadata: ["namespace": "\(namespace)", "noticedBy": peer])

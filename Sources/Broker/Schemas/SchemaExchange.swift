@@ -223,6 +223,10 @@ final class SchemaExchange: SchemaPeers {
     guard context.loader.deletions.cached(topic)?.awaits(sender.region) != true else { return reply }
     // An earlier incarnation may have used the number without telling anyone.
     guard !message.hasIncarnation || message.incarnation == local.incarnation else { return reply }
+    // So may this one, before a restore.
+    if message.hasIncarnation, try await context.schemas.replacement(for: message.version, of: topic) != nil {
+      return reply
+    }
     reply.isGranted = try await context.schemas.grant(
       message.version, of: topic, to: SchemaAuthor(region: sender.region, incarnation: sender.incarnation))
     if !reply.isGranted, destinations(of: topic).contains(sender.region) { try await send(topic, to: sender.region) }

@@ -21,6 +21,8 @@ final class Membership: Sendable {
   private let watch: RegionWatch
   private let logger: Logger
   private let state = NIOLockedValueBox<Term?>(nil)
+  /// How many of the store's restorations this broker has recorded in a ``RestoreMark``.
+  private let marked: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
 
   init(name: String, timeout: Duration, metadata: any MetadataStore, watch: RegionWatch, logger: Logger) {
     (self.name, self.timeout, self.metadata, self.watch, self.logger) = (name, timeout, metadata, watch, logger)
@@ -70,6 +72,10 @@ final class Membership: Sendable {
   /// Does nothing while another process has a session under this name.
   private func begin(_ listeners: BrokerListeners, _ host: any TopicHost) async throws {
     let restorations = metadata.restorations
+    if marked.withLockedValue({ $0 }) != restorations {
+      try await RestoreMark.renew(in: metadata)
+      marked.withLockedValue { $0 = restorations }
+    }
     let present = try await watch.read(key)
     if let other: BrokerSession = try present?.decoded(), other.process != process { return }
     let session = BrokerSession(

@@ -86,14 +86,20 @@ package struct MetadataDump: Sendable {
   }
 
   /// Writes into a store that is empty, or in which this was broken off, and reads everything back.
-  package func restore(into store: any MetadataStore) async throws {
+  /// - Parameter isCurrent: whether the region has not run since the dump.
+  package func restore(into store: any MetadataStore, isCurrent: Bool = false) async throws {
     try await Self.requireStopped(store)
+    let isCopied: (String) -> Bool = { isCurrent || $0 != RestoreMark.key }
+    let records: [Record] = self.records.filter { isCopied($0.key) }
     let own = Dictionary(records.map { ($0.key, $0.value) }) { $1 }
-    if let other = try await Self.lasting(in: store).first(where: { own[$0.key] != Self.record($0).value }) {
+    if let other = try await Self.lasting(in: store).first(where: {
+      isCopied($0.key) && own[$0.key] != Self.record($0).value
+    }) {
       throw RegionError(
         "the store already contains other metadata (\(other.key)); restore into an empty store or under a different "
           + "root path")
     }
+    if !isCurrent { try await RestoreMark.renew(in: store) }
     for (name, number) in sequences {
       try await store.raiseSequence(name, to: min(number, .max - Self.leap) + Self.leap)
     }
@@ -104,7 +110,7 @@ package struct MetadataDump: Sendable {
       }
       try await group.waitForAll()
     }
-    guard try await Self.lasting(in: store).map(Self.record) == records else {
+    guard try await Self.lasting(in: store).filter({ isCopied($0.key) }).map(Self.record) == records else {
       throw RegionError("verification failed: the restored metadata differs from the dump; do not use this store")
     }
   }

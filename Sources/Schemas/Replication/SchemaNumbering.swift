@@ -14,6 +14,7 @@ package enum SchemaNumbering {
   static let firstAlias: Int64 = 1 << 52
   /// The numbers that another region may send. They leave room to count on.
   package static let valid: Range<Int64> = 0..<(1 << 62)
+  private static let laneMask: Int64 = (1 << 28) - 1
 
   /// The regions that must grant the number after `last`, in the order in which every region asks them; nil if one of
   /// them cannot be asked.
@@ -24,8 +25,17 @@ package enum SchemaNumbering {
 
   /// A number above `last` that needs nobody's consent. Its lowest 12 bits are left for the versions that follow it.
   static func skipping(after last: Int64, for digest: SchemaDigest, by author: SchemaAuthor) -> Int64 {
-    let lane: Int64 = digest.number(bits: 28, salt: "\(author.region)/\(author.incarnation)")
-    return ((max(last, 0) >> 40) + 1) << 40 | lane << 12
+    skipping(after: last, toLane: digest.number(bits: 28, salt: "\(author.region)/\(author.incarnation)"))
+  }
+
+  /// The number to use instead of `next` after a restore; nil if no lost version can have `next`. Each restore has its own lane.
+  static func replacing(_ next: Int64, afterRestore mark: Int64) -> Int64? {
+    let lane: Int64 = max(1, mark & laneMask)
+    return (next >> 12) & laneMask == lane ? nil : skipping(after: next, toLane: lane)
+  }
+
+  private static func skipping(after last: Int64, toLane lane: Int64) -> Int64 {
+    ((max(last, 0) >> 40) + 1) << 40 | lane << 12
   }
 
   /// What every region calls one meaning of a number that has several.
@@ -34,7 +44,7 @@ package enum SchemaNumbering {
   }
 }
 
-/// What a region remembers about a replicated topic's schemas, besides the versions.
+/// What a region remembers about a topic's schemas, besides the versions.
 struct SchemaNotes: Codable, Equatable, Sendable {
   struct Claim: Codable, Equatable, Sendable {
     let version: Int64
@@ -45,6 +55,8 @@ struct SchemaNotes: Codable, Equatable, Sendable {
   private(set) var claim: Claim?
   /// A forced deletion removed the versions up to this one. They are not taken back from other regions.
   var removedThrough: Int64?
+  /// The highest number before a forced deletion that left no mark. Stored messages may still use it.
+  var usedThrough: Int64?
   /// When the topic was deleted here. Regions that delete it a moment later must not bring its schemas back.
   var topicDeletedAtMs: Int64?
   /// By region, the last version without an author up to which that region has offered the same history.

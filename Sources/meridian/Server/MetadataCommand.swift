@@ -60,7 +60,7 @@ struct MetadataCommand: AsyncParsableCommand {
         print("\(count) token \(count == 1 ? "revocation was" : "revocations were") restored")
         return Output.note("Tokens that were revoked after this dump are valid again; revoke them again.\n")
       }
-      try await tls.restore(dump, url)
+      try await tls.restore(dump, url, isCurrent: false)
       Output.note("Tokens and grants that were revoked after this dump are valid again; revoke them again.\n")
     }
   }
@@ -78,7 +78,7 @@ struct MetadataCommand: AsyncParsableCommand {
         try await MetadataDump.requireStopped(store)
         return try await MetadataDump(of: store)
       }
-      try await tls.restore(dump, to)
+      try await tls.restore(dump, to, isCurrent: true)
     }
   }
 
@@ -122,10 +122,10 @@ struct MetadataCommand: AsyncParsableCommand {
 }
 
 extension MetadataTLSOptions {
-  fileprivate func restore(_ dump: MetadataDump, _ url: String) async throws {
+  fileprivate func restore(_ dump: MetadataDump, _ url: String, isCurrent: Bool) async throws {
     try await withStore(url, mustExist: false) { store in
       ProgressLine.step("Writing and verifying \(dump.count) records")
-      try await dump.restore(into: store)
+      try await dump.restore(into: store, isCurrent: isCurrent)
     }
     print("\(dump.count) records were written and verified")
   }

@@ -1,5 +1,6 @@
 import EventLoops
 import LinkWire
+import MetadataStore
 import PulsarWire
 import TestSupport
 import Testing
@@ -72,6 +73,53 @@ import Verification
       let number = try await post("b", in: mesh[next])
       #expect(number > 1)
       await expect([0: "a", number: "b"], in: mesh)
+    }
+  }
+
+  /// Drops versions as a restore does, and reports an orphaned ledger as a bookie then does.
+  private func lose(_ versions: [Int64], in region: GeoRegion, orphan: Int64 = 7) async throws {
+    let metadata = region.broker.context.metadata
+    let (store, prefix) = (SchemaStore(metadata), SchemaStore.prefix(topic))
+    for version in versions { try await store.remove(version, of: prefix) }
+    try await store.replaceNotes(of: prefix, with: nil)
+    try await OrphanedLedgers.tell([.init(ledgerID: orphan, lastEntry: 0, key: [])], of: "lost", to: metadata)
+  }
+
+  @Test func noRestoreOrForcedDeletionFreesANumberOfAnUnreplicatedTopic() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false, namespace: { $0.replicationClusters = [] }) { mesh in
+      let us = mesh["us"]
+      var used = [try await post("a", in: us)]
+      for orphan: Int64 in [7, 8] {
+        try await lose(used, in: us, orphan: orphan)
+        let first = try await post("b", in: us)
+        #expect(!used.contains(first))
+        // A bookie that restarts reports the same orphan again.
+        try await lose([], in: us, orphan: orphan)
+        #expect(try await post("c\(orphan)", in: us) == first + 1)
+        used += [first, first + 1]
+      }
+      let eu = mesh["eu"]
+      try await post("a", in: eu)
+      for expected: Int64 in [1, 2] {
+        try await eu.broker.schemas.deleteSchema(of: topic, force: true)
+        #expect(try await post("b", in: eu) == expected)
+      }
+      try await eu.broker.schemas.deleteSchema(of: topic, force: true)
+      try await eu.broker.context.schemas.remove(topic)
+      #expect(try await post("c", in: eu) == 0)
+    }
+  }
+
+  @Test func aRestoredRegionFetchesItsLostVersionsBeforeItAddsOne() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      for name in ["a", "b", "c"] { try await post(name, in: mesh["us"]) }
+      await expect([0: "a", 1: "b", 2: "c"], in: mesh)
+      try await lose([1, 2], in: mesh["us"])
+      #expect(try await post("c", in: mesh["us"]) == 2)
+      // Version 3 may have been lost before it was sent.
+      let number = try await post("d", in: mesh["eu"])
+      #expect(number > 1 << 40)
+      await expect([0: "a", 1: "b", 2: "c", number: "d"], in: mesh)
     }
   }
 
