@@ -111,8 +111,7 @@ def test_a_coordinator_starts_without_a_ledger_that_was_deleted(tmp_path):
         commit(b"before")
         back_up(region)
         listed = json.loads(cli(region, "ledgers", "list", "--state=CLOSED", "--json"))
-        print(listed)
-        logs = [one["ledgerId"] for one in listed if "transaction-coordinator~1" in json.dumps(one)]
+        logs = [one["ledgerID"] for one in listed if "transaction-coordinator~1" in json.dumps(one)]
         assert logs
         for ledger in map(str, logs):
             cli(region, "ledgers", "delete", ledger, "--confirm", ledger)
