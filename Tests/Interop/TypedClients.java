@@ -27,8 +27,15 @@ public class TypedClients {
       } else {
         ConsumerBuilder<GenericRecord> builder = client.newConsumer(Schema.AUTO_CONSUME()).subscriptionName(name)
             .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest).replicateSubscriptionState(true)
-            .messageListener((consumer, message) -> {
-              GenericRecord order = message.getValue();
+            .negativeAckRedeliveryDelay(1, java.util.concurrent.TimeUnit.SECONDS).messageListener((consumer, message) -> {
+              GenericRecord order;
+              try {
+                order = message.getValue();
+              } catch (RuntimeException error) {
+                // Java does not repeat a request for a schema, which a region that is cut off cannot answer.
+                consumer.negativeAcknowledge(message);
+                return;
+              }
               Object cents = order.getFields().size() > 1 ? order.getField("cents") : 0;
               System.out.println("result " + name + " " + order.getField("id") + " " + cents);
               consumer.acknowledgeAsync(message);
