@@ -22,4 +22,16 @@ import Testing
     #expect(!admitsAfterMove(3, receipts: 2))
     #expect(!admitsAfterMove(2, receipts: 2, isChunk: true))
   }
+
+  @Test func aResendToTheSameBrokerLeavesNothingUnconfirmed() {
+    var sends = LateSends()
+    for hasMoved: Bool in [true, false] {
+      sends.open(.producer(7), hasMoved: hasMoved)
+      _ = sends.admits(0, isChunk: false, of: .producer(7))
+    }
+    sends.confirm(.producer(7))
+    sends.open(.producer(7), hasMoved: true)
+    let isAdmitted: Bool = sends.admits(1, isChunk: false, of: .producer(7))
+    #expect(isAdmitted)
+  }
 }

@@ -6,6 +6,8 @@ struct LateSends {
   private struct Producer {
     var lastSequenceID: UInt64 = 0
     var unconfirmed: Int = 0
+    /// Resent messages must not be counted twice.
+    var mayResend: Bool = false
     var mustResend: Bool = false
   }
 
@@ -15,7 +17,8 @@ struct LateSends {
   mutating func open(_ handle: FrameHead.Handle, hasMoved: Bool) {
     guard case .producer = handle else { return }
     var producer: Producer = producers[handle] ?? Producer()
-    if hasMoved, producer.unconfirmed > 0 { producer.mustResend = true }
+    producer.mayResend = producer.unconfirmed > 0
+    if hasMoved, producer.mayResend { producer.mustResend = true }
     producers[handle] = producer
   }
 
@@ -26,11 +29,10 @@ struct LateSends {
   /// Returns false if the message may overtake earlier ones.
   mutating func admits(_ sequenceID: UInt64, isChunk: Bool, of handle: FrameHead.Handle) -> Bool {
     guard var producer = producers[handle] else { return true }
-    if producer.mustResend {
-      // The chunks of a message share its ID.
-      guard isChunk ? sequenceID < producer.lastSequenceID : sequenceID <= producer.lastSequenceID else { return false }
-      producer = Producer()
-    }
+    // The chunks of a message share its ID.
+    let isResent: Bool = isChunk ? sequenceID < producer.lastSequenceID : sequenceID <= producer.lastSequenceID
+    if producer.mustResend, !isResent { return false }
+    if isResent, producer.mayResend || producer.mustResend { producer = Producer() }
     producer.lastSequenceID = sequenceID
     producer.unconfirmed += 1
     producers[handle] = producer
