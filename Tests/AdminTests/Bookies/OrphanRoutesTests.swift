@@ -199,6 +199,10 @@ struct OrphanRoutesTests {
         search: search, topic: name, subscription: "adopted", isDryRun: false, allowsLoss: false,
         offloaded: { _ in nil })
       try await TopicLog.adopt(Array(listed.prefix(2)), into: Self.log, keptBy: "work", in: api.metadata)
+      // A repair after the backup may have moved the ledger to a bookie that is down.
+      try await api.metadata.put("/bookies/cookies/down", Array("{}".utf8))
+      await #expect(throws: AdminFailure.self) { try await adoption.run(of: name, only: nil) }
+      try await api.metadata.delete("/bookies/cookies/down", expected: .any)
       #expect(try await adoption.run(of: name, only: nil).droppedLedgers == [ids[0]])
       let stored = try await StoredLog.read(name: Self.log, metadata: api.metadata)
       #expect(stored?.trimmedThrough == Position(ledgerID: ids[0], entryID: 0))
