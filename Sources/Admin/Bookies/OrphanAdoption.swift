@@ -109,6 +109,8 @@ struct OrphanAdoption: Sendable {
       if !repair.isEmpty {
         try await TopicLog.correct(
           source.storagePath, dropping: repair.dropped, moving: repair.moved, in: operations.metadata)
+        // A bookie that has joined since the backup is unknown while it is down.
+        for id in repair.dropped { try await operations.forget(id) }
       }
       try await give(parts)
     }

@@ -97,6 +97,9 @@ extension LedgerOperator {
     return true
   }
 
+  /// Removes a ledger's metadata without marking it as deleted, so a bookie that still has it keeps it as an orphan.
+  package func forget(_ id: LedgerID) async throws { try await client.store.delete(id) }
+
   /// Those of the entries that some bookie has whole. Throws ``LedgerError/dataUnavailable(_:)`` if one that may have what the
   /// others lack does not answer.
   public func read(_ entries: [EntryID], of orphan: OrphanedLedger) async throws -> [EntryID: LedgerEntry] {

@@ -197,8 +197,6 @@ extension TopicRecord {
       let before: Position = hasTrimmedThrough ? trimmedThrough.position : .earliest
       trimmedThrough = PositionRecord(max(before, Position(ledgerID: last.ledgerID, entryID: last.entries - 1)))
     }
-    let present: [Int64] = ledgers.map(\.ledgerID).filter { ids.contains($0) && !condemnedLedgers.contains($0) }
-    condemnedLedgers += present
     ledgers.removeAll { ids.contains($0.ledgerID) }
   }
 

@@ -204,6 +204,8 @@ struct OrphanRoutesTests {
       await #expect(throws: AdminFailure.self) { try await adoption.run(of: name, only: nil) }
       try await api.metadata.delete("/bookies/cookies/down", expected: .any)
       #expect(try await adoption.run(of: name, only: nil).droppedLedgers == [ids[0]])
+      await #expect(throws: LedgerError.self) { try await LedgerOperator(client: api.ledgers).show(ids[0]) }
+      #expect(try await DeletedLedgers.among(ids, in: api.metadata).isEmpty)
       let stored = try await StoredLog.read(name: Self.log, metadata: api.metadata)
       #expect(stored?.trimmedThrough == Position(ledgerID: ids[0], entryID: 0))
       #expect(stored?.cursors["work"]?.next == Position(ledgerID: ids[1], entryID: 0))
