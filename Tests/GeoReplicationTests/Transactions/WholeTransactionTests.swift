@@ -173,21 +173,24 @@ import Transactions
       try await diverge(mesh)
       let home = mesh["eu"].broker.resolver.home(of: mesh.namespace)
       try await mesh.rebuild("ap") { $0.home = home }
-      await eventually { (try? await warned(mesh)) == [a, b] }
+      await eventually { await warned(mesh) == [a, b] }
       await expect(["kept-0", "void-0"], in: mesh["ap"])
       for topic in [a, b] { try await mesh.refill("ap", topic: topic, replaces: true) }
       await expect(["kept-0"], in: mesh["ap"])
-      await eventually { (try? await warned(mesh)) == [] }
+      await eventually { await warned(mesh) == [] }
     }
   }
 
   /// The topics in which an audit by `us` finds that `ap` may show void transactions.
-  private func warned(_ mesh: GeoMesh) async throws -> [TopicName] {
-    var pass = CopyPass(of: mesh.namespace, in: "ap", by: mesh["us"].broker)
-    _ = await pass.run()
-    let record: CopyRecord? = try await mesh["ap"].broker.policies.policies(for: mesh.namespace).copyRecord
-    let open: [Shortfall] = record?.shortfalls["us"]?.open ?? []
-    return open.filter { $0.mayBeVoid == true }.map(\.topic).sorted()
+  private func warned(_ mesh: GeoMesh) async -> [TopicName] {
+    func work(_ job: CopyWork.Job, in region: String, with peer: String) async -> [CopyWork.Result] {
+      let incarnation = mesh[peer].broker.configuration.incarnation
+      return await CopyWork(job: job, topics: [a, b], peer: peer, incarnation: incarnation, isThorough: true)
+        .answer(by: mesh[region].broker)
+    }
+    let copies = await work(.summarize, in: "us", with: "ap").compactMap(\.summary)
+    let results = await work(.compare(copies: copies, record: CopyRecord()), in: "ap", with: "us")
+    return results.filter { $0.shortfall?.mayBeVoid == true }.map(\.topic).sorted()
   }
 
   @Test(arguments: [(true, false, 2, true), (true, true, 2, false), (true, true, 3, true), (false, false, 2, false)])
