@@ -48,10 +48,12 @@ final class CoordinatorJournal: @unchecked Sendable {
         name: name(of: coordinator), ledgers: loader.ledgers, metadata: loader.metadata, configuration: configuration,
         cache: EntryCacheBudget(limit: 0), on: loop, logger: loader.logger, confirmRight: confirmRight))
     do {
-      do { return (opened, try await opened.replay(after: lost)) } catch {
+      let history: CoordinatorHistory
+      do { history = try await opened.replay(after: lost) } catch {
         guard let trimmed = try? await lastTrimmedLedger(of: coordinator, loader: loader) else { throw error }
-        return (opened, try await opened.replay(after: max(trimmed, lost ?? trimmed)))
+        history = try await opened.replay(after: max(trimmed, lost ?? trimmed))
       }
+      return (opened, history)
     } catch {
       await opened.close()
       throw error
