@@ -53,6 +53,7 @@ package struct SchemaQuorum: Sendable {
             + "\(awaited.joined(separator: ", "))): try again")
       }
       let answers: [SchemaDelivery?] = await awaited.concurrentMap { [loop] region -> SchemaDelivery? in
+        // A region that does not answer stays awaited, and the timeout names it.
         try? await withTimeout(Self.answerTimeout, on: loop) { try await peers.deliver(topic, to: region) }
       }
       let acceptsRefusal: Bool = NIODeadline.now() >= begun + Self.refusalTimeout
