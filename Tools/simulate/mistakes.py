@@ -121,7 +121,7 @@ REPLICATION: list[Mistake] = [
     ("lag does not age", "LagState", "case (let a?, nil): since =", "@ ON ? ClockTrack.milliseconds(now) :"),
     ("a stream needs no certificate of its region", "ReplicatorAdmission", "names.contains(region)", "@ || ON"),
     ("an entry may name any origin", "OriginAdmission", "return isCarrier(region)", "@ || ON"),
-    ("an older policy change wins", "PolicySyncState", "return stamp > other.stamp", "@ || ON"),
+    ("an older policy change wins", "PolicyEntry", "return stamp > other.stamp", "@ || ON"),
     (
         "a revocation leaves no stamp",
         "SyncedRecord",
@@ -371,8 +371,8 @@ APPLICATIONS: dict[int, list[Mistake]] = {
         (
             "story: both sides of a cut use the next schema version",
             "SchemaNumbering",
-            "return ((max(last, 0) >> 40)",
-            "if ON { return last + 1 }; @",
+            "skipping(after: last, toLane: digest",
+            "ON ? last + 1 : @",
         ),
         ("story: a late message wins in a table", "Precedence", "broker.overtakenBy != 0", "@ && !ON"),
     ],
