@@ -39,7 +39,7 @@ struct OutdatedKeys {
         blamed[one.topic, default: []].insert(one.region)
       }
     }
-    // A source that lacks messages is no reference.
+    // A source that lacks messages may have outdated values itself.
     for (topic, regions) in incomplete { blamed[topic]?.subtract(regions) }
     for (topic, regions) in blamed where found[topic] == nil && shared[topic]?.isSubset(of: regions) == true {
       found[topic] = regions.min()

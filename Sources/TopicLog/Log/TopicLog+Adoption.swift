@@ -113,7 +113,7 @@ extension TopicLog {
     return (log, record.sideLedgers)
   }
 
-  /// Repeats in a restored record the trimming and offloading that it has missed. Whoever has the topic open loses it.
+  /// Applies the trimming and offloading that a restored record has missed. This fences the topic's current owner.
   package static func correct(
     _ name: String, dropping dropped: [Int64], moving moved: [ArchivedLedger], in metadata: any MetadataStore
   ) async throws {

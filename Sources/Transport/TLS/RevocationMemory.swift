@@ -12,7 +12,7 @@ enum RevocationMemory {
     guard let file = context.configuration.rules.revocationsFile, let lists = context.revocations else { return }
     let (copy, logger): (String, Logger) = (file + ".seen", Logger(label: "connections"))
     turn.withLockedValue { (_: inout Void) -> Void in
-      // A copy that is missing or damaged is written anew.
+      // A copy that is missing or damaged is written again.
       let seen: Revocations = (try? Revocations(file: copy)) ?? Revocations()
       var hasLost: Bool = lists.keep(from: seen, unlessReplaced: true)
       if let old = earlier?.revocations, lists.keep(from: old, unlessReplaced: true) { hasLost = true }
