@@ -17,6 +17,7 @@ enum LagAccount {
     let unknown =
       switch loading {
       case nil: "searching for replicated topics"
+      case 0 where samples.contains(where: \.isAgeUnknown): "the backlog's age is unknown because a clock was wrong"
       case 0: "measuring the backlog"
       case let count?: "loading \(count) topic\(count == 1 ? "" : "s")"
       }

@@ -28,9 +28,11 @@ final class ParkedLag: Sendable {
     return sums.map { sum in
       let seconds: Double = sum.messages > 0 ? Double(max(0, nowMs - sum.bornAtMs)) / 1000 : 0
       // A rebuilt region lacks more than was measured.
-      let isKnown: Bool = sum.route.incarnation.map { incarnation ?? $0 == $0 } ?? true
+      let isSame: Bool = sum.route.incarnation.map { incarnation ?? $0 == $0 } ?? true
+      let isKnown: Bool = isSame && sum.route.isAgeKnown
       var sample: ReplicatorSample = ReplicatorSample(
         absent: sum.worst, lag: isKnown ? .init(seconds: seconds, messages: sum.messages, bytes: sum.bytes) : nil)
+      sample.isAgeUnknown = !sum.route.isAgeKnown
       (sample.topics, sample.reason) = (sum.topics, "the topic is waiting to be loaded")
       if !status.isUp { (sample.phase, sample.reason) = (.backingOff, status.reason) }
       // The pause of one topic says nothing about the others, unless they were all found paused.

@@ -6,7 +6,7 @@ extension Replicator: ParkableReplicator {
   var obstacle: ReplicationObstacle? { link.obstacle(for: topic.name) }
 
   var parkedBacklog: ParkedBacklog? {
-    guard let obstacle, isWaiting(behind: obstacle), let lag = lag(now: .now()),
+    guard let obstacle, isWaiting(behind: obstacle), let lag = reportedLag(now: .now()),
       obstacle == .unreachable || lag.messages > 0
     else { return nil }
     return ParkedBacklog(

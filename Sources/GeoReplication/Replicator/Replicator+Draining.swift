@@ -5,7 +5,9 @@ import Topics
 
 extension Replicator: DrainableReplicator {
   var unconfirmedBacklog: FailoverFacts.Backlog? {
-    lag(now: .now()).map { FailoverFacts.Backlog(messages: $0.messages, bytes: $0.bytes, seconds: $0.seconds) }
+    lag(now: .now()).map {
+      FailoverFacts.Backlog(messages: $0.messages, bytes: $0.bytes, seconds: $0.isAgeKnown ? $0.seconds : .infinity)
+    }
   }
 
   var knowsDestination: Bool { !owesHistory && (state.stage.flow != nil || following.isIndirect) }

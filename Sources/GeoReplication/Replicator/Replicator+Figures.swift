@@ -1,12 +1,28 @@
 import Compaction
 import Statistics
 import EventLoops
+import TopicLog
 
 extension Replicator {
   /// The less comes between two notes, the fewer entries may have been stored before or after the clock was set.
   func noteClock() {
     state.noteClock(now: .now(), nowMs: WallClock.nowMs(), head: topic.log.lastConfirmed)
   }
+
+  /// A clock that was ahead shows longest in the last entry: the true time may have passed the timestamps of older ones.
+  func lookAtNewest() {
+    let last: Position = topic.log.lastConfirmed
+    guard state.acknowledged < last, last > topic.log.trimmedThrough else { return }
+    topic.history.read(from: last, maxEntries: 1, maxBytes: 1, readAhead: false) { [weak self] result in
+      guard let self, let entry = try? result.get().first, let before = EntryFilter.countersBefore(entry) else {
+        return
+      }
+      self.state.noteNewest(position: entry.position, storedAtMs: before.storedAtMs)
+    }
+  }
+
+  /// Nil unless the age is an upper bound too.
+  func reportedLag(now: NIODeadline) -> LagState.Figures? { lag(now: now).flatMap { $0.isAgeKnown ? $0 : nil } }
 
   /// What the admin API reports, under Pulsar's names.
   func stats() -> ReplicatorStats {
@@ -48,11 +64,12 @@ extension Replicator {
       state.stage.purpose != nil && (state.isStuck || state.refusals >= configuration.failuresUntilBlocked)
     var sample = ReplicatorSample(
       topic: topic.name, phase: state.stage.reportedPhase(isLinkUp: link.status.isUp), reason: state.reason,
-      lag: lag(now: now),
+      lag: reportedLag(now: now),
       inFlightBytes: state.inFlightBytes, windowBytes: state.window.size, limiter: figures.limiter,
       isBlocked: isBlocked, resent: state.resumes, gaps: state.remote.gaps, sentMessagesPerSecond: sent.messages,
       sentBytesPerSecond: sent.bytes, enteredMessagesPerSecond: entered.messages,
       enteredBytesPerSecond: entered.bytes)
+    sample.isAgeUnknown = sample.lag == nil && lag(now: now) != nil
     if let obstacle = stream?.turn?.obstacle { sample.reason = obstacle }
     describePath(in: &sample, now: now)
     if let (reason, isFault) = transactionObstacle,

@@ -110,6 +110,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
       return reportIdle()
     }
     noteClock()
+    lookAtNewest()
     perform(state.start())
     lookAtOldest()
   }
@@ -125,7 +126,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     // Unless appends are still under way, or another broker has written: then nobody here knows how much that is.
     let isKnown = topic.lifecycle.pendingAppends == 0 && !topic.log.isTakenOver
     link.unregister(
-      self, leaving: comesBack && isKnown ? lag(now: .now()) : nil, comesBack: comesBack)
+      self, leaving: comesBack && isKnown ? reportedLag(now: .now()) : nil, comesBack: comesBack)
     completion()
   }
 

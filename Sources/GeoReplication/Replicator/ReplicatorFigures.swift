@@ -41,6 +41,8 @@ struct ReplicatorSample: Sendable {
   var reason: String
   /// `nil` while not known.
   var lag: LagState.Figures?
+  /// Whether `lag` is nil because of a wrong clock.
+  var isAgeUnknown: Bool = false
   var inFlightBytes: Int
   var windowBytes: Int
   var limiter: ReplicatorFigures.Limiter

@@ -183,7 +183,8 @@ public final class ReplicationService: TopicReplicatorFactory {
   /// What a report made now would count for one topic; nil: unknown. On the topic's loop.
   package func lag(of topic: Topic, to remote: String) -> (messages: UInt64, seconds: Double)? {
     guard let replicator = topic.runningReplicators[remote] as? Replicator else { return nil }
-    return replicator.state.figures(head: replicator.head, now: .now()).map { ($0.messages, $0.seconds) }
+    guard let lag = replicator.state.figures(head: replicator.head, now: .now()), lag.isAgeKnown else { return nil }
+    return (lag.messages, lag.seconds)
   }
 
   // MARK: Links

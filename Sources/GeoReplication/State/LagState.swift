@@ -5,7 +5,8 @@ import TopicLog
 ///
 /// The figures are never below the truth (ARCHITECTURE.md, R7): where the exact one is not known yet, the bound that is known is
 /// reported. Nothing here depends on the remote's clock or on its being reachable, and ages are differences of the loop's
-/// clock: setting the wall clock makes none of them smaller.
+/// clock: setting the wall clock makes none of them smaller. Entries from before the replicator started have only their
+/// timestamps. If one of those is in the future, the clock's error is unknown, and so is the age of all of them.
 public struct LagState: Sendable {
   /// Where the local log stands.
   public struct Head: Sendable, Equatable {
@@ -32,6 +33,8 @@ public struct LagState: Sendable {
     public var messages: UInt64
     /// Bytes that it has not stored, at most.
     public var bytes: UInt64
+    /// False if `seconds` may be too low.
+    public var isAgeKnown: Bool = true
 
     /// Figures of so much.
     public init(seconds: Double, messages: UInt64, bytes: UInt64) {
@@ -48,10 +51,14 @@ public struct LagState: Sendable {
   private var acknowledgedCounters: (counters: ReplicatorState.Counters, bornAtMs: Int64)?
   private var caughtUpAtMs: Int64?
   private var oldest: (position: Position, bornAtMs: Int64)?
+  /// The end of the log when the replicator started, and the loop's time then.
+  private let inherited: (through: Position, atMs: Int64)
+  private var wasClockAhead: Bool = false
 
   /// - Parameter nowMs: the wall clock at `now`.
-  init(now: NIODeadline, nowMs: Int64) {
+  init(head: Position, now: NIODeadline, nowMs: Int64) {
     clock = ClockTrack(now: now, nowMs: nowMs)
+    inherited = (head, ClockTrack.milliseconds(now))
   }
 
   mutating func noteClock(now: NIODeadline, nowMs: Int64, head: Position, done: Position) {
@@ -60,13 +67,21 @@ public struct LagState: Sendable {
 
   mutating func noteImport(through: Position, atMs: Int64) { clock.imported = (through, atMs) }
 
+  /// Checks an entry's timestamp, and returns it by the loop's clock.
+  @discardableResult
+  mutating func noteStored(_ position: Position, atMs: Int64) -> Int64 {
+    let bornAtMs: Int64 = clock.bornAtMs(position, storedAtMs: atMs)
+    if position <= inherited.through, bornAtMs > inherited.atMs + WallClock.toleratedSkewMs { wasClockAhead = true }
+    return bornAtMs
+  }
+
   /// When an entry was stored, by the loop's clock: never later than now, when it is seen.
-  func bornAtMs(_ position: Position, storedAtMs: Int64, now: NIODeadline) -> Int64 {
-    min(clock.bornAtMs(position, storedAtMs: storedAtMs), ClockTrack.milliseconds(now))
+  mutating func bornAtMs(_ position: Position, storedAtMs: Int64, now: NIODeadline) -> Int64 {
+    min(noteStored(position, atMs: storedAtMs), ClockTrack.milliseconds(now))
   }
 
   mutating func acknowledged(_ counters: ReplicatorState.Counters) {
-    acknowledgedCounters = (counters, clock.bornAtMs(counters.position, storedAtMs: counters.storedAtMs))
+    learned(counters)
     oldest = nil
   }
 
@@ -79,7 +94,8 @@ public struct LagState: Sendable {
 
   /// The counters right before the first entry that waits, read from that entry.
   mutating func learned(_ counters: ReplicatorState.Counters) {
-    acknowledgedCounters = (counters, clock.bornAtMs(counters.position, storedAtMs: counters.storedAtMs))
+    let bornAtMs: Int64 = noteStored(counters.position, atMs: counters.storedAtMs)
+    acknowledgedCounters = (counters, bornAtMs)
   }
 
   mutating func caughtUp(now: NIODeadline) {
@@ -93,9 +109,9 @@ public struct LagState: Sendable {
   }
 
   func figures(
-    head: Head, isDone: Bool, oldestKnown: (position: Position, bornAtMs: Int64)?, now: NIODeadline
+    head: Head, done: Position, oldestKnown: (position: Position, bornAtMs: Int64)?, now: NIODeadline
   ) -> Figures? {
-    guard !isDone else { return Figures.none }
+    guard done < head.position else { return Figures.none }
     guard let (counters, bornAtMs) = acknowledgedCounters else { return nil }
     let messages = head.localMessages - min(counters.messages, head.localMessages)
     // What waits came from other regions and will not be sent.
@@ -110,7 +126,9 @@ public struct LagState: Sendable {
     case (nil, nil): since = max(bornAtMs, caughtUpAtMs ?? .min)
     }
     let age = ClockTrack.milliseconds(now).subtractingReportingOverflow(since)
-    return Figures(
+    var result: Figures = Figures(
       seconds: Double(age.overflow ? Int64.max : max(0, age.partialValue)) / 1000, messages: messages, bytes: bytes)
+    result.isAgeKnown = !wasClockAhead || done >= inherited.through
+    return result
   }
 }

@@ -10,7 +10,7 @@ extension ReplicatorState {
   public func figures(head: LagState.Head, incarnation: UInt64? = nil, now: NIODeadline) -> LagState.Figures? {
     guard lastStored == nil || !remote.isNew(incarnation) else { return nil }
     return lag.figures(
-      head: head, isDone: acknowledged >= head.position,
+      head: head, done: acknowledged,
       oldestKnown: firstInFlight.map { ($0.facts.position, $0.bornAtMs) }, now: now)
   }
 
@@ -29,6 +29,9 @@ extension ReplicatorState {
     if figures(head: head, now: now)?.messages == 0 { lag.caughtUp(now: now) }
   }
 
+  /// The last entry from before the replicator started was looked at.
+  public mutating func noteNewest(position: Position, storedAtMs: Int64) { lag.noteStored(position, atMs: storedAtMs) }
+
   /// The first entry that waits was looked at.
   ///
   /// - Parameters:
@@ -39,7 +42,8 @@ extension ReplicatorState {
     position: Position, storedAtMs: Int64, before: (messages: UInt64, bytes: UInt64), now: NIODeadline
   ) {
     guard position > acknowledged else { return }
-    lag.sawOldest(position, bornAtMs: lag.bornAtMs(position, storedAtMs: storedAtMs, now: now))
+    let bornAtMs: Int64 = lag.bornAtMs(position, storedAtMs: storedAtMs, now: now)
+    lag.sawOldest(position, bornAtMs: bornAtMs)
     lag.learned(
       Counters(position: position, messages: before.messages, bytes: before.bytes, storedAtMs: storedAtMs))
   }

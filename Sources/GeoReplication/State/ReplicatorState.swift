@@ -82,7 +82,7 @@ public struct ReplicatorState: Sendable {
     self.sent = SentEntries(head: head, dropped: dropped)
     self.epoch = epoch
     self.window = LinkWindow(bounds: configuration.window)
-    self.lag = LagState(now: now, nowMs: nowMs)
+    self.lag = LagState(head: head, now: now, nowMs: nowMs)
   }
 
   /// The first entry that a Pulsar cluster took for a duplicate though it had never been sent before.

@@ -113,7 +113,8 @@ extension Topic {
   package func failoverFacts(to target: String) -> FailoverFacts.Topic {
     var facts = FailoverFacts.Topic(name: name.description)
     facts.isReplicated = sharedPolicies.value.plan.remoteClusters.contains(target)
-    facts.backlog = drainable(to: target)?.unconfirmedBacklog
+    // The age is infinite if a wrong clock has made it unknown.
+    if let backlog = drainable(to: target)?.unconfirmedBacklog, backlog.seconds.isFinite { facts.backlog = backlog }
     facts.hasRetention = sharedPolicies.value.retentionTimeMinutes != 0
     facts.keys = .init(compaction: log.cursors[CompactionCursor.name]?.properties, trimmedThrough: log.trimmedThrough)
     let copies = facts.isReplicated ? subscriptionSync.copies(in: target) : []

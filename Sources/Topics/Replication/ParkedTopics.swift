@@ -10,6 +10,8 @@ package struct ParkedTopics: Sendable {
     package let incarnation: UInt64?
     package let isPaused: Bool
     fileprivate var hasMessages: Bool = false
+    /// False if the backlog was measured at a time that was in the future when it was first read.
+    package fileprivate(set) var isAgeKnown: Bool = true
 
     package init(region: String, incarnation: UInt64?, isPaused: Bool) {
       (self.region, self.incarnation, self.isPaused) = (region, incarnation, isPaused)
@@ -35,6 +37,7 @@ package struct ParkedTopics: Sendable {
     let bytes: UInt64
     let measuredAtMs: Int64
     let bornAtMs: Int64
+    let isAgeKnown: Bool
   }
 
   private struct Group {
@@ -82,13 +85,15 @@ package struct ParkedTopics: Sendable {
     for (var route, backlog) in backlogs {
       route.hasMessages = backlog.messages > 0
       var bornAtMs: Int64 = Int64(now.uptimeNanoseconds / 1_000_000) - backlog.ageMs(nowMs: wallMs)
+      route.isAgeKnown = backlog.messages == 0 || backlog.measuredAtMs <= wallMs + WallClock.toleratedSkewMs
       // The wall clock may have been set back since the same backlog was last read.
       if let known = before[route.region], known.measuredAtMs == backlog.measuredAtMs {
         bornAtMs = min(bornAtMs, known.bornAtMs)
+        route.isAgeKnown = known.isAgeKnown
       }
       let entry: Entry = Entry(
         entries: backlog.entries, messages: backlog.messages, bytes: backlog.bytes, measuredAtMs: backlog.measuredAtMs,
-        bornAtMs: bornAtMs)
+        bornAtMs: bornAtMs, isAgeKnown: route.isAgeKnown)
       namespaces[name.namespace, default: [:]][route, default: Group()].add(name.localName, entry)
     }
   }

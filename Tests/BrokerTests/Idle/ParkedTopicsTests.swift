@@ -41,7 +41,7 @@ import Testing
       if Bool.random(using: &random) {
         let backlog = ParkedBacklog(
           messages: .random(in: 1...9, using: &random), bytes: .random(in: 1...999, using: &random),
-          ageMs: .random(in: 0...9999, using: &random), measuredAtMs: 1000 + step)
+          ageMs: .random(in: 0...9999, using: &random), measuredAtMs: step)
         parked.set(name, [route: backlog], now: now, wallMs: 0)
         model[name] = backlog
       } else {
@@ -65,6 +65,17 @@ import Testing
     parked.set(name, [route: backlog], now: now, wallMs: 9500)
     parked.set(name, [route: backlog], now: now + .seconds(60), wallMs: 0)
     #expect(parked.sums(to: "eu").map(\.bornAtMs) == [4400])
+    #expect(parked.sums(to: "eu").map(\.route.isAgeKnown) == [true])
+  }
+
+  @Test func aBacklogThatWasMeasuredInTheFutureHasNoKnownAge() throws {
+    let name = try TopicName("persistent://a/b/t")
+    let backlog = ParkedBacklog(messages: 1, bytes: 1, ageMs: 100, measuredAtMs: 9000)
+    var parked = ParkedTopics()
+    for wallMs: Int64 in [0, 60_000] {
+      parked.set(name, [route: backlog], now: now + .milliseconds(wallMs), wallMs: wallMs)
+      #expect(parked.sums(to: "eu").map(\.route.isAgeKnown) == [false])
+    }
   }
 
   @Test func aTopicWaitsUntilAnObstacleMayBeGone() {

@@ -198,6 +198,32 @@ private typealias World = ReplicatorWorld
     #expect(world.state.figures(head: world.head, now: world.now)?.seconds == 2)
   }
 
+  /// The entries are 10 seconds apart. With an error of 5 seconds, only the last one is still in the future.
+  @Test(arguments: [Int64(0), 5_000, 3_600_000]) func aBacklogFromAClockThatWasAheadHasNoKnownAge(errorMs: Int64) {
+    var world = World()
+    world.nowMs += errorMs
+    world.append()
+    world.advance(10_000)
+    world.append()
+    world.nowMs -= errorMs
+    world.state = ReplicatorState(
+      markDelete: .earliest, head: world.head.position, epoch: 0, configuration: .init(), now: world.now,
+      nowMs: world.nowMs)
+    world.perform(world.state.start())
+    world.state.noteNewest(position: world.log[1].position, storedAtMs: world.log[1].storedAtMs)
+    world.state.noteOldest(
+      position: world.log[0].position, storedAtMs: world.log[0].storedAtMs, before: (0, 0), now: world.now)
+    world.advance(7_200_000)
+    world.append()
+    #expect(world.state.figures(head: world.head, now: world.now)?.isAgeKnown == (errorMs == 0))
+    world.open()
+    world.arrive()
+    world.arrive()
+    world.hear()
+    world.advance(2_000)
+    #expect(world.state.figures(head: world.head, now: world.now) == .init(seconds: 2, messages: 1, bytes: 100))
+  }
+
   /// Also what was stored in the very second in which the clock was set has its age.
   @Test(arguments: [Int64(-3_600_000), 3_600_000], [false, true])
   func settingTheWallClockMakesNothingOlder(by step: Int64, isSetFirst: Bool) {
