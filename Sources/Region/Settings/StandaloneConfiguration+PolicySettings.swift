@@ -28,7 +28,7 @@ extension StandaloneConfiguration {
       "Interval, in seconds, between deduplication snapshots of a topic."),
     .integer(
       "brokerDeduplicationMaxNumberOfProducers", \.broker.brokerDeduplicationMaxNumberOfProducers, 1...10_000_000,
-      "Producers per topic that deduplication remembers. It forgets the longest silent, even if connected."),
+      "Producers per topic that deduplication remembers. It forgets the longest silent, and connected ones last."),
     .limit(
       "maxProducersPerTopic", \.broker.defaults.maxProducersPerTopic,
       "Maximum number of producers per topic; 0 means no limit."),

@@ -558,12 +558,18 @@ struct TopicWriter: Sendable {
     if topic.policies.isDeduplicationEnabled {
       chosen = topic.writerState.progress.judge.mirror.replicated.mark(
         for: name, arrival, present: present, region: topic.localCluster, incarnation: topic.incarnation, nowMs: nowMs,
-        after: move)
+        after: move, isMirrored: topic.policies.common.home?.region != nil)
+      topic.writerState.progress.judge.deduplication.connect(name)
     }
     guard chosen != present else { return }
     topic.writerState.progress.judge.deduplication.replaceMark(of: name, with: chosen)
     if let present, chosen?.sequence ?? -1 <= present.sequence { topic.writerState.lowerings.made &+= 1 }
   }
+
+  func noteDisconnected(_ name: String) { topic.writerState.progress.judge.deduplication.disconnect(name) }
+
+  /// The highest timestamp of the local messages that were stored with deduplication.
+  var latestDeduplicatedMs: Int64 { topic.writerState.progress.judge.mirror.replicated.latestLocalMs }
 
   /// The last IDs of a producer's name in this region and, as far as they have been replicated, in the others.
   func knownSequenceIDs(of name: String) -> [Int64] {

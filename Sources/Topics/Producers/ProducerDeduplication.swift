@@ -113,9 +113,10 @@ struct ProducerDeduplication: Sendable {
   /// Bytes of a snapshot, which is saved in one record.
   private static let maximumBytes = 1 << 20
 
-  /// The most producers remembered; the ones that have been silent longest are forgotten first.
+  /// The most producers remembered; the disconnected ones that have been silent longest are forgotten first.
   let maximumProducers: Int
   private var producers: NameMap<Producer> = [:]
+  private var connected: NameMap<Bool> = [:]
   /// What `producers` take in a snapshot.
   private var bytes = 0
   private var uses: Int64 = 0
@@ -136,6 +137,18 @@ struct ProducerDeduplication: Sendable {
 
   /// Whether a message of the producer is neither stored nor failed yet.
   func isStoring(_ producer: String) -> Bool { producers[producer].map { $0.pushed != $0.persisted } ?? false }
+
+  mutating func connect(_ producer: String) { connected[producer] = true }
+
+  /// It counts as a use, because the producer may be about to reconnect and resend.
+  mutating func disconnect(_ producer: String) {
+    guard connected.removeValue(forKey: producer) != nil, let known = producers[producer], known.lastUse > 0 else {
+      return
+    }
+    uses += 1
+    let use: Int64 = uses
+    producers[producer]?.lastUse = use
+  }
 
   /// Judges a message before it is stored.
   mutating func push(_ producer: String, _ sequence: Sequence) -> Verdict {
@@ -215,7 +228,8 @@ struct ProducerDeduplication: Sendable {
     let (count, size) = (maximumProducers - maximumProducers / 8, Self.maximumBytes - Self.maximumBytes / 8)
     let idle = producers.filter { $0.value.pushed == $0.value.persisted }
       .sorted { $0.value.lastUse < $1.value.lastUse }
-    for (name, _) in idle {
+    let (kept, left) = (idle.filter { connected[$0.key] != nil }, idle.filter { connected[$0.key] == nil })
+    for (name, _) in left + kept {
       guard producers.count > count || isCrowded && bytes > size else { return }
       if producers.count <= count { crowdedOut += 1 }
       forget(name)

@@ -257,6 +257,7 @@ package struct ProducerRegistry: Sendable {
     topic.usage.noteUse()
     switch producer.kind {
     case .client:
+      topic.writer.noteDisconnected(producer.name)
       if let promotion = topic.admission.leave(producer.id) { promote(promotion) }
     case .stream, .pulsarReplicator:
       topic.inbound.detach(producer)

@@ -28,6 +28,7 @@ struct ProducerNumbering: Sendable {
       throw BrokerError.notReady("The producer was closed while it was being created: look up the topic again")
     }
     let nowMs: Int64 = WallClock.nowMs()
+    let ticketMs: Int64 = ProducerTicket.timeMs(nowMs: nowMs, afterMs: topic.writer.latestDeduplicatedMs)
     let known: [Int64] = topic.writer.knownSequenceIDs(of: spec.name)
     topic.writer.chooseSequenceID(of: spec.name, producer.arrival, nowMs: nowMs)
     // Again, because more of its messages may now be stored and waiting for the quorum.
@@ -39,7 +40,7 @@ struct ProducerNumbering: Sendable {
     try await saveLoweredIDs()
     guard spec.accessMode == .shared else { return nil }
     return spec.ticket?.region == region
-      ? spec.ticket : ProducerTicket(region: region, lastSequenceID: stored, others: known, nowMs: nowMs)
+      ? spec.ticket : ProducerTicket(region: region, lastSequenceID: stored, others: known, nowMs: ticketMs)
   }
 
   /// After a crash the producer counts as one that has stayed, so the stale ID must not return.

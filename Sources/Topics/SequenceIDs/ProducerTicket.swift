@@ -42,6 +42,17 @@ struct ProducerTicket: Hashable, Sendable {
     return latest - ((latest - topicEpoch) & Self.timeMask)
   }
 
+  /// The time for a new ticket. It follows the region's earlier messages even if the clock has gone back, because another
+  /// region takes every later message of that name for this producer's. A time too far ahead would be read as long ago.
+  static func timeMs(nowMs: Int64, afterMs: Int64) -> Int64 {
+    afterMs <= nowMs ? nowMs : min(afterMs, nowMs + skewMs / 2) + 1
+  }
+
+  /// Whether the ticket's region stored a message after this producer attached. One from the future proves nothing.
+  func precedes(storedAtMs: Int64, nowMs: Int64) -> Bool {
+    storedAtMs >= attachedAtMs(nowMs: nowMs) && storedAtMs <= nowMs + Self.skewMs / 12
+  }
+
   private static func digest(_ sequenceID: Int64) -> Int64 { sequenceID < 0 ? 0 : 1 + sequenceID % digestPeriod }
 }
 

@@ -13,8 +13,8 @@ struct ReplicatedSequences: Sendable {
     let region: String
     let incarnation: UInt64
     let mark: Mark
-    /// By the origin's clock.
-    let storedAtMs: Int64
+    /// By the origin's clock, but not after a local message that follows it in the log.
+    var storedAtMs: Int64
 
     var tag: RegionTag { RegionTag(region: region, incarnation: incarnation) }
     var size: Int { 38 + region.utf8.count }
@@ -37,6 +37,8 @@ struct ReplicatedSequences: Sendable {
 
   private var producers: NameMap<Producer> = [:]
   private var bytes: Int = 0
+  /// The highest timestamp of this region's messages, of any name.
+  private(set) var latestLocalMs: Int64 = 0
 
   init() {}
 
@@ -61,7 +63,14 @@ struct ReplicatedSequences: Sendable {
 
   /// A message that was published in this region is stored.
   mutating func recordLocal(_ name: String, storedAtMs: Int64) {
-    if !producers.isEmpty { producers[name]?.localAtMs = storedAtMs }
+    latestLocalMs = max(latestLocalMs, storedAtMs)
+    guard !producers.isEmpty, let index = producers.index(forKey: name) else { return }
+    producers.values[index].localAtMs = storedAtMs
+    // What has arrived is older, whatever the clocks say.
+    for place in 0..<producers.values[index].records.count
+    where producers.values[index].records[place].storedAtMs > storedAtMs {
+      producers.values[index].records[place].storedAtMs = storedAtMs
+    }
   }
 
   /// The last ID of that name in each region.
@@ -77,9 +86,10 @@ struct ReplicatedSequences: Sendable {
 
   /// The mark to judge an attaching producer by; nil for none. In doubt it is too low, so that a message is repeated and not lost.
   /// - Parameter present: this region's mark for that name.
+  /// - Parameter isMirrored: whether the namespace has an active region, whose marks `present` has followed.
   func mark(
     for name: String, _ arrival: ProducerArrival, present: Mark?, region: String, incarnation: UInt64, nowMs: Int64,
-    after move: LastMove = .unknown
+    after move: LastMove = .unknown, isMirrored: Bool = false
   ) -> Mark? {
     let producer: Producer = producers[name] ?? Producer()
     let newer: Record? = producer.latest.flatMap { $0.storedAtMs > producer.localAtMs ? $0 : nil }
@@ -91,10 +101,10 @@ struct ReplicatedSequences: Sendable {
       return (present ?? restored).map { Mark(sequence: max($0.sequence, restored?.sequence ?? -1)) }
     case .returning(let ticket):
       if let present, ticket.region == RegionTag(region: region, incarnation: incarnation) { return present }
-      let sinceMs: Int64 = ticket.attachedAtMs(nowMs: nowMs)
-      if let own = producer.records.first(where: { $0.tag == ticket.region && $0.storedAtMs >= sinceMs }) {
-        return own.mark
+      let own: Record? = producer.records.first {
+        $0.tag == ticket.region && ticket.precedes(storedAtMs: $0.storedAtMs, nowMs: nowMs)
       }
+      if let own { return own.mark }
       let known: [Int64] = sequenceIDs(of: name) + [present?.sequence ?? -1]
       guard let match = known.filter(ticket.wasJudged).min() else { return nil }
       // A higher ID with the same digest matches if the ticket's region lacked that ID, and this one lacks the true one.
@@ -104,7 +114,10 @@ struct ReplicatedSequences: Sendable {
       let origins: [Record] = producer.records.filter { $0.mark.sequence == match }
       return origins.allSatisfy { $0.tag == ticket.region && $0.region == previous } ? Mark(sequence: match) : nil
     case .moved(let origin):
-      return origin == nil || producer.records.contains { $0.tag == origin } ? newer?.mark : nil
+      guard let newer, origin == nil || producer.records.contains(where: { $0.tag == origin }) else { return nil }
+      // If several regions have stored that name, clocks have chosen `newer`. The mirror needs no clock.
+      guard isMirrored, producer.localAtMs > 0 || producer.records.count > 1 else { return newer.mark }
+      return present.map { $0.sequence < newer.mark.sequence ? $0 : newer.mark }
     case .unknown:
       guard let present else { return restored }
       return newer.flatMap { $0.mark.sequence < present.sequence ? $0.mark : nil } ?? present
@@ -133,11 +146,17 @@ struct ReplicatedSequences: Sendable {
 
   /// Appends the latest producers that the snapshot has room for. Writes nothing if it is empty.
   func encode(into buffer: inout ByteBuffer, isLast: Bool = true) {
-    guard !producers.isEmpty || !isLast else { return }
+    guard !producers.isEmpty || latestLocalMs > 0 || !isLast else { return }
     var kept: ArraySlice<(key: String, value: Producer)> = oldestFirst[...]
     var excess: Int = bytes - max(Self.reservedBytes, Self.maximumBytes - buffer.readableBytes)
     while excess > 0, let oldest = kept.popFirst() { excess -= Self.size(of: oldest.value, named: oldest.key) }
-    buffer.writeInteger(UInt32(kept.count))
+    buffer.writeInteger(UInt32(kept.count + (latestLocalMs > 0 ? 1 : 0)))
+    if latestLocalMs > 0 {
+      // As a producer without records, which earlier releases skip.
+      Self.write("", into: &buffer)
+      buffer.writeInteger(latestLocalMs)
+      buffer.writeInteger(UInt32(0))
+    }
     for (name, producer) in kept {
       Self.write(name, into: &buffer)
       buffer.writeInteger(producer.localAtMs)
@@ -165,7 +184,8 @@ struct ReplicatedSequences: Sendable {
         else { return nil }
         record(name, mark, region: region, incarnation: incarnation, storedAtMs: storedAtMs)
       }
-      recordLocal(name, storedAtMs: localAtMs)
+      producers[name]?.localAtMs = localAtMs
+      latestLocalMs = max(latestLocalMs, localAtMs)
     }
   }
 

@@ -19,6 +19,17 @@ import Testing
     #expect(state.lastPersisted("q") == -1)
   }
 
+  @Test mutating func aConnectedProducerIsForgottenLast() {
+    state.connect("quiet")
+    state.follow("quiet", Sequence(7))
+    for index in 0..<300 { state.follow("p\(index)", Sequence(0)) }
+    state.disconnect("quiet")
+    for index in 300..<350 { state.follow("p\(index)", Sequence(0)) }
+    #expect(state.lastPersisted("quiet") == 7)
+    for index in 350..<500 { state.follow("p\(index)", Sequence(0)) }
+    #expect(state.lastPersisted("quiet") == -1)
+  }
+
   @Test mutating func aBatchCoversItsLastId() {
     #expect(state.push("p", Sequence(0, through: 9)) == .store)
     state.persist("p", Sequence(0, through: 9))

@@ -19,10 +19,13 @@ import Testing
   /// In `eu`, which has 199 for that name. The times are relative to the ticket's.
   private func judged(_ arrival: ProducerArrival, _ records: (region: String, id: Int64, atMs: Int64)...) -> Int64? {
     var table = ReplicatedSequences()
-    for each in records {
-      table.record("shop", Mark(sequence: each.id), region: each.region, incarnation: 1, storedAtMs: now + each.atMs)
+    // The records arrive again after the local message, which is only noted for a name that has some.
+    for isFirst in [true, false] {
+      for each in records {
+        table.record("shop", Mark(sequence: each.id), region: each.region, incarnation: 1, storedAtMs: now + each.atMs)
+      }
+      if isFirst { table.recordLocal("shop", storedAtMs: now - 100) }
     }
-    table.recordLocal("shop", storedAtMs: now - 100)
     return table.mark(
       for: "shop", arrival, present: Mark(sequence: 199), region: "eu", incarnation: 1, nowMs: now + 5000)?.sequence
   }
@@ -36,6 +39,33 @@ import Testing
     #expect(judged(ticket("us", told: 150), ("us", 150, -1)) == 150)
     #expect(judged(ticket("us", told: 199)) == 199)
     #expect(judged(ticket("us", incarnation: 2), ("us", 150, 1)) == nil)
+  }
+
+  /// `us` stored ID 150 while its clock was ahead, and has since reloaded the topic and told the producer nothing.
+  @Test(arguments: [Int64(1), 3_600_000, 30 * 86_400_000]) func aTicketFollowsItsRegionsEarlierMessages(aheadMs: Int64)
+    throws
+  {
+    var progress = TopicProgress(maximumProducers: 1)
+    progress.judge.mirror.replicated.recordLocal("shop", storedAtMs: now + aheadMs)
+    let reloaded = try #require(TopicProgress(maximumProducers: 1, snapshot: progress.encode()))
+    let timeMs = ProducerTicket.timeMs(nowMs: now, afterMs: reloaded.judge.mirror.replicated.latestLocalMs)
+    let issued = ProducerTicket(region: RegionTag(region: "us", incarnation: 1), lastSequenceID: -1, nowMs: timeMs)
+    for atMs in [-1, aheadMs] { #expect(judged(.returning(issued), ("us", 150, atMs)) == nil) }
+  }
+
+  @Test func aWrongClockDoesNotRestoreTheEarlierIDOfAnExclusiveProducer() {
+    var table = ReplicatedSequences()
+    func chosen(isMirrored: Bool) -> Int64? {
+      table.mark(
+        for: "shop", .moved(createdIn: nil), present: Mark(sequence: 9), region: "eu", incarnation: 1, nowMs: now,
+        isMirrored: isMirrored)?.sequence
+    }
+    table.record("shop", Mark(sequence: 500), region: "us", incarnation: 1, storedAtMs: now + 60_000)
+    table.recordLocal("shop", storedAtMs: now)
+    #expect(chosen(isMirrored: false) == nil)
+    // A late message.
+    table.record("shop", Mark(sequence: 501), region: "us", incarnation: 1, storedAtMs: now + 60_001)
+    #expect(chosen(isMirrored: true) == 9)
   }
 
   @Test func aStaleIDWithTheSameDigestDoesNotMatchATicket() {
