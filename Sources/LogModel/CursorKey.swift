@@ -13,6 +13,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   /// The epoch of the last forced failover after which a consumer was attached in this region.
   case usedAfterTakeover = "meridian.replicated.used"
   case idleSinceMs = "meridian.idle.since"
+  /// The publish time of the oldest chunked message that a consumer may have dropped since the last reset.
+  case droppedChunksAtMs = "meridian.chunks.dropped"
   /// The highest level of message IDs that was acknowledged cumulatively in any region.
   case idFloor = "meridian.ids.floor"
   /// The epoch of the last forced failover that raised that level.

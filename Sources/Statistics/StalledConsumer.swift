@@ -1,5 +1,5 @@
 /// A consumer that was sent messages and has acknowledged none, where its message IDs may have fallen. Or a
-/// subscription whose reads keep failing.
+/// subscription whose reads keep failing, or that may have dropped a chunked message.
 package struct StalledConsumer: Codable, Hashable, Sendable {
   /// The most that a region reports.
   private static let maximumCount: Int = 20
@@ -12,6 +12,8 @@ package struct StalledConsumer: Codable, Hashable, Sendable {
   package var seconds: Int64
   /// Why reads have been failing for `seconds`.
   package var readFailure: String?
+  /// The publish time of the oldest chunked message that it may have dropped.
+  package var droppedChunksAtMs: Int64?
 
   package init(topic: String, subscription: String, consumer: String, address: String, seconds: Int64) {
     (self.topic, self.subscription, self.consumer) = (topic, subscription, consumer)

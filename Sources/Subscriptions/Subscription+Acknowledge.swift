@@ -7,6 +7,9 @@ extension Subscription {
     let before = cursor.markDelete
     let hadToWait = usesShared && (shared.isBlockedOnUnacked || !shared.replay.isEmpty)
     let wasBlocked = usesShared && shared.member(consumer.key)?.isBlocked ?? false
+    if chunkWatch.isHolding {
+      for id in ids { chunkWatch.acknowledged(id.position) }
+    }
     var (messages, start) = (0, 0)
     while start < ids.count {
       let run = start..<ids.endOfRun(from: start)
@@ -122,6 +125,7 @@ extension Subscription {
     let before = cursor.markDelete
     counters.trimmedUnread += log.messageCount(after: max(readAhead.frontier.preceding, before), through: last)
     cursor.acknowledgeCumulative(last)
+    chunkWatch.moved(nowMs: wallClockMs())
     cursorAdvanced(from: before)
   }
 

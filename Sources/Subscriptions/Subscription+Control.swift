@@ -64,6 +64,7 @@ extension Subscription {
         self.cursor.rewind(to: position)
         self.cursor.undoTruncation()
         self.forgetIntents()
+        self.forgetDroppedChunks()
         CompactedStart.set(CompactedStart.position(for: .at(wanted), in: self.log), of: self.cursor)
         self.replica?.wasReset(nowMs: self.wallClockMs())
       }
@@ -105,6 +106,7 @@ extension Subscription {
       try self.requireOpen()
       let before = self.cursor.markDelete
       self.cursor.acknowledgeCumulative(self.log.lastVisible)
+      self.chunkWatch.moved(nowMs: self.wallClockMs())
       CompactedStart.set(nil, of: self.cursor)
       if self.activeCompacted != nil { self.rewind() }
       self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
@@ -133,6 +135,7 @@ extension Subscription {
     guard border > before else { return 0 }
     let backlog: Int64 = cursor.messageBacklog.entries
     cursor.acknowledgeCumulative(border)
+    chunkWatch.moved(nowMs: wallClockMs())
     replica?.expired(after: before, through: min(border, cursor.markDelete))
     let dropped: Int64 = max(0, backlog - cursor.messageBacklog.entries)
     cursorAdvanced(from: before)
@@ -244,6 +247,7 @@ extension Subscription {
       try self.requireOpen()
       let before = self.cursor.markDelete
       self.cursor.acknowledgeCumulative(position)
+      self.chunkWatch.moved(nowMs: self.wallClockMs())
       self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
       self.cursorAdvanced(from: before)
     }.get()

@@ -199,6 +199,7 @@ extension Subscription {
   ) {
     if consumer.outgoing.isEmpty { touched.append(consumer) }
     readAhead.delivered(messages: offer.messages)
+    if offer.facts.isChunk { watch(chunk: entries[index], offer.facts) }
     if limits.isActive {
       limits.take(messages: offer.messages, bytes: entries.size(at: index) - offer.facts.brokerMetadataLength)
     }

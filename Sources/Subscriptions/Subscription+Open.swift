@@ -20,12 +20,14 @@ extension Subscription {
       name, log: log, initial: initial, properties: properties, isReplicated: isReplicated, replication: replication,
       unconfirmedEpoch: unconfirmedEpoch)
     do {
-      return try await log.eventLoop.submit {
+      return try await log.eventLoop.submit { () -> Subscription in
         if let isReplicated { cursor.properties[.replicated] = isReplicated ? 1 : nil }
-        return Subscription(
+        let subscription: Subscription = Subscription(
           topic: topic, name: name, log: log, cursor: cursor,
           configuration: configuration,
           isReplicated: cursor.properties[.replicated] == 1, wallClockMs: wallClockMs)
+        subscription.chunkWatch.moved(nowMs: wallClockMs())
+        return subscription
       }.get()
     } catch {
       throw translated(error)
@@ -69,9 +71,11 @@ extension Subscription {
     if case .at(let position) = start, let startAckSet, !startAckSet.isEmpty {
       _ = cursor.acknowledge(position, batchAckSet: startAckSet, batchSize: nil)
     }
-    return Subscription(
+    let subscription: Subscription = Subscription(
       topic: topic, name: name, log: log, cursor: cursor,
       configuration: configuration, properties: properties, wallClockMs: wallClockMs)
+    subscription.chunkWatch.moved(nowMs: wallClockMs())
+    return subscription
   }
 
   /// Replaces the subscription's properties; durable when it returns.

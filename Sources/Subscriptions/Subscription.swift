@@ -57,6 +57,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   /// Nil unless the subscription is durable and the log has had transactions.
   private var sweep: HiddenEntrySweep?
   var replays = ReplayReads()
+  var chunkWatch: ChunkWatch = ChunkWatch()
   /// Consumers may have received the entries before this one more than once.
   var repeatedBefore: Position
   var isDispatching = false

@@ -63,6 +63,9 @@ import Transport
       var us = Fixture.status("us")
       us.stalledConsumers = [.init(topic: "a/b/t", subscription: "s", consumer: "c", address: "host", seconds: seconds)]
       #expect(rows(us) == ["\(status) us: stalled consumer"])
+      var dropped = us
+      dropped.stalledConsumers?[0].droppedChunksAtMs = 1_800_000_000_000
+      #expect(rows(dropped) == ["fail us: stalled consumer"])
       us.stalledConsumers?[0].readFailure = "Ledger 7 has no entry 0."
       #expect(rows(us) == ["fail us: stalled consumer"])
     }

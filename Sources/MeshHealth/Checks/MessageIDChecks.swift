@@ -54,6 +54,19 @@ struct MessageIDChecks {
   }
 
   private func finding(_ stalled: StalledConsumer, in region: String) -> Finding {
+    if let atMs: Int64 = stalled.droppedChunksAtMs {
+      // A minute earlier, because the time is by the producer's clock.
+      let time: String = ISO8601.string(ms: max(60_000, atMs) - 60_000) ?? "TIME"
+      return Finding(
+        .stalledConsumer, .warning,
+        of: .init(region: region, namespace: (try? TopicName(stalled.topic))?.namespace.description),
+        "subscription \(stalled.subscription) on \(stalled.topic) may have dropped a chunked message: "
+          + "it acknowledged the first chunk before it received the last one",
+        remedy:
+          "Run `meridian topics reset-cursor \(ShellWord.quoted(stalled.topic)) "
+          + "-s \(ShellWord.quoted(stalled.subscription)) --time \(time) --context \(region)`, which also repeats later "
+          + "messages. If the message is no longer retained, send it again. A reset to any position ends this warning.")
+    }
     if let reason: String = stalled.readFailure {
       return Finding(
         .stalledConsumer, .warning,

@@ -52,6 +52,7 @@ extension Subscription {
         guard case .deliver = single.offer(messages: messages) else { break }
         if consumer.outgoing.isEmpty { touched.append(consumer) }
         readAhead.delivered(messages: messages)
+        if facts.isChunk { watch(chunk: entry, facts) }
         if limits.isActive {
           limits.take(messages: messages, bytes: entry.payload.readableBytes - facts.brokerMetadataLength)
         }

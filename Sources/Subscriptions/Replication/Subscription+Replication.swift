@@ -20,6 +20,7 @@ extension Subscription {
   /// Moves the cursor of a subscription that is not open yet, as a seek does. The reset reaches the other regions too.
   package static func reset(unopened cursor: TopicCursor, to position: Position, local: OriginKey, nowMs: Int64) {
     cursor.rewind(to: position)
+    cursor.properties[.droppedChunksAtMs] = nil
     cursor.properties[.resetToken] = Chance.number(in: 1...(1 << 53) - 1)
     guard let saved: CursorReplication = cursor.replication,
       let old = try? ReplicaRecord(saved, markDelete: cursor.markDelete)

@@ -290,6 +290,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       let inView: Position? = try await ViewSearch(index).first(beyond: progress.start)
       try restart(progress.generation, start: progress.start, after: last, inView: inView, revision: revision)
       subscription?.forgetIntents()
+      subscription?.forgetDroppedChunks()
       isRestarted = true
     }
     let revision = revision

@@ -7,8 +7,8 @@ import TopicLog
 extension StalledConsumer {
   private static let leastMs: Int64 = 5000
 
-  /// The consumers of a replicated topic that may be discarding every message, and the subscriptions that cannot read.
-  /// On the topic's loop.
+  /// The consumers of a replicated topic that may be discarding every message, and the subscriptions that cannot read
+  /// or have dropped chunks. On the topic's loop.
   static func all(in topic: Topic) -> [StalledConsumer] {
     var all: [StalledConsumer] = []
     for subscription in topic.subscriptions.values {
@@ -21,6 +21,14 @@ extension StalledConsumer {
         seconds: (failure.lastMs - failure.firstMs) / 1000)
       stalled.readFailure = String(failure.reason.prefix(300))
       all.append(stalled)
+    }
+    for subscription in topic.subscriptions.values {
+      guard let atMs: Int64 = subscription.droppedChunksAtMs else { continue }
+      var dropped: StalledConsumer = StalledConsumer(
+        topic: topic.name.description, subscription: subscription.name, consumer: "", address: "",
+        seconds: max(0, WallClock.nowMs() - max(0, atMs)) / 1000)
+      dropped.droppedChunksAtMs = atMs
+      all.append(dropped)
     }
     for subscription in topic.subscriptions.values
     where subscription.type == .exclusive || subscription.type == .failover {

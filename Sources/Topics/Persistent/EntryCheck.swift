@@ -74,9 +74,7 @@ struct EntryCheck: Sendable {
     }
     switch status {
     case .unique: return nil
-    case .unknown:
-      producer.hasUsedUnknownSchema = true
-      return unknownSchema("\(number)")
+    case .unknown: return unknownSchema("\(number)")
     case .ambiguous(let alias):
       guard number != producer.schemaVersion, mayHaveMoved(producer, declaring: alias) else { return nil }
       return .ambiguousSchema(number, of: topic.name)

@@ -143,7 +143,13 @@ extension TopicProgress {
       }
       publishedEpoch = max(publishedEpoch, broker.localEpoch)
     }
-    guard deduplicates, let metadata = try? MessageMetadataView(header.metadata) else { return }
+    guard let metadata = try? MessageMetadataView(header.metadata) else { return }
+    if metadata.facts.isChunk {
+      ChunkContinuity.record(
+        local: ProducerDeduplication.Sequence(metadata.facts, highest: nil), of: metadata.producerName,
+        storedAtMs: header.brokerEntryMetadata?.brokerTimestampMs ?? 0, in: &judge.mirror.replicated)
+    }
+    guard deduplicates else { return }
     let name: String = metadata.producerName
     let sequence: ProducerDeduplication.Sequence = .init(metadata.facts, highest: nil)
     judge.mirror.replicated.recordLocal(name, storedAtMs: header.brokerEntryMetadata?.brokerTimestampMs ?? 0)

@@ -82,13 +82,13 @@ struct TopicWriter: Sendable {
         producer.answer(.silent, bytes: send.body.count)
         continue
       }
-      if let refusal = topic.entryCheck.refusal(of: send, in: run, from: producer, isOfClient: isOfClient)
-        ?? producer.refusal(ofChunk: send)
-      {
+      let fault: BrokerError? = topic.entryCheck.refusal(of: send, in: run, from: producer, isOfClient: isOfClient)
+      if let refusal = fault ?? producer.refusal(ofChunk: send) {
+        if fault != nil { producer.hasRejectedEntry = true }
         refuse(producer, send, of: run, refusal)
         continue
       }
-      if deduplicates, producer.hasUsedUnknownSchema {
+      if deduplicates, producer.hasRejectedEntry {
         // A client that misses the rejection resends that message, which this one would turn into a duplicate.
         producer.answer(.silent, bytes: send.body.count)
         topic.producers.disconnect(producer)
@@ -109,6 +109,7 @@ struct TopicWriter: Sendable {
       }
       switch verdict {
       case .store:
+        if isOfClient, send.sequence.chunk != nil { record(chunk: send.sequence, of: name, nowMs: nowMs) }
         if deduplicates || !isOfClient {
           header.origin = mark.origin
           // Only a message that lies in a hole is stored without moving its producer's mark.
@@ -139,6 +140,16 @@ struct TopicWriter: Sendable {
     append(
       entries, accepted, marks, transactional, of: producer, in: run, localEpoch: isOfClient ? header.localEpoch : 0,
       nowMs: nowMs, ticket: ticket)
+  }
+
+  /// Whether the topic's producers can change regions.
+  private var hasOtherRegions: Bool { topic.policies.common.home != nil || !topic.policies.plan.remoteClusters.isEmpty }
+
+  @inline(never)
+  private func record(chunk: ProducerDeduplication.Sequence, of name: String, nowMs: Int64) {
+    guard hasOtherRegions else { return }
+    ChunkContinuity.record(
+      local: chunk, of: name, storedAtMs: nowMs, in: &topic.writerState.progress.judge.mirror.replicated)
   }
 
   @inline(__always)
@@ -554,7 +565,12 @@ struct TopicWriter: Sendable {
     var chosen: ProducerDeduplication.Mark?
     let move: LastMove = LastMove(topic.policies.common.home, topic.policies.common.epochTrail)
     let region: RegionTag = ProducerNumbering(topic).region
-    topic.writerState.progress.judge.chunks.attach(name, arrival, to: region, after: move, nowMs: nowMs)
+    // Earlier releases do not record local chunks, so without a forced failover a missing record proves nothing.
+    let doubtsAll: Bool =
+      topic.policies.common.home?.region != nil
+      || hasOtherRegions && ChunkContinuity.knows(name, in: topic.writerState.progress.judge.mirror.replicated)
+    topic.writerState.progress.judge.chunks.attach(
+      name, arrival, to: region, after: move, doubtsAll: doubtsAll, nowMs: nowMs)
     if topic.policies.isDeduplicationEnabled {
       chosen = topic.writerState.progress.judge.mirror.replicated.mark(
         for: name, arrival, present: present, region: topic.localCluster, incarnation: topic.incarnation, nowMs: nowMs,

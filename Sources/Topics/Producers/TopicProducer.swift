@@ -145,8 +145,8 @@ package final class TopicProducer: @unchecked Sendable {
   private(set) var schemaVersion: Int64?
   /// Set while it may resend messages that another region's number labels, although all its messages have one schema.
   private(set) var needsRelabelling: Bool = false
-  /// Whether a message was rejected for a schema version that the topic may get later.
-  var hasUsedUnknownSchema: Bool = false
+  /// Whether a message was rejected that may be accepted later, such as under another policy or with a new schema.
+  var hasRejectedEntry: Bool = false
   /// True until the topic is free for it.
   var isWaiting = false
   var arrival: ProducerArrival = .new

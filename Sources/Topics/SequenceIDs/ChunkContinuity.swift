@@ -7,7 +7,7 @@ import PulsarWire
 /// Clients resend only the chunks that have no receipt, and report the result of the last one. Consumers need all chunks in
 /// order, so the earlier ones are of no use if they arrive late.
 ///
-/// Only a producer that has come from another region is judged, until one of its chunks is accepted.
+/// Only a producer that may have come from another region is judged, until one of its chunks is accepted.
 struct ChunkContinuity: Sendable {
   typealias Sequence = ProducerDeduplication.Sequence
 
@@ -17,15 +17,20 @@ struct ChunkContinuity: Sendable {
   private var newcomers: NameMap<Int64> = [:]
 
   /// A client's producer attaches to `region`.
+  /// - Parameter doubtsAll: whether to judge every producer that reconnects. Its request does not show a move if it is
+  ///   exclusive, or if it has attached here once since.
   mutating func attach(
-    _ name: String, _ arrival: ProducerArrival, to region: RegionTag, after move: LastMove, nowMs: Int64
+    _ name: String, _ arrival: ProducerArrival, to region: RegionTag, after move: LastMove, doubtsAll: Bool = false,
+    nowMs: Int64
   ) {
     let sinceMs: Int64
     switch arrival {
     case .returning(let ticket) where ticket.region != region: sinceMs = ticket.attachedAtMs(nowMs: nowMs)
     case .moved(let origin) where origin != nil && origin != region: sinceMs = .min
     case .new: return forget(name)
-    case .returning, .moved, .unknown: return
+    case .returning, .moved, .unknown:
+      guard doubtsAll, newcomers[name] == nil else { return }
+      if case .returning(let ticket) = arrival { sinceMs = ticket.attachedAtMs(nowMs: nowMs) } else { sinceMs = .min }
     }
     guard move == .unknown else { return forget(name) }
     if newcomers.count >= Self.maximumProducers { newcomers = [:] }
@@ -59,6 +64,18 @@ struct ChunkContinuity: Sendable {
     replicated.record(
       key(metadata.producerName), .after(Sequence(metadata.facts, highest: nil)), region: region,
       incarnation: incarnation, storedAtMs: storedAtMs)
+  }
+
+  /// Records a client's chunk. It need not be stored yet, because a client leaves out only the chunks that have a receipt.
+  static func record(
+    local chunk: Sequence, of name: String, storedAtMs: Int64, in replicated: inout ReplicatedSequences
+  ) {
+    replicated.record(key(name), .after(chunk), region: "\0", incarnation: 0, storedAtMs: storedAtMs)
+  }
+
+  /// Whether a chunk of that producer is recorded, from any region.
+  static func knows(_ name: String, in replicated: ReplicatedSequences) -> Bool {
+    !replicated.sequenceIDs(of: key(name)).isEmpty
   }
 
   /// Not the producer's own name, because deduplication must not use IDs that were stored while it was off.

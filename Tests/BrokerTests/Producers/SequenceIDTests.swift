@@ -159,6 +159,21 @@ import Testing
     #expect(!isRefused([ticket("us"), .new]))
   }
 
+  @Test func aProducerThatShowsNoMoveContinuesOnlyRecordedChunks() {
+    var table = ReplicatedSequences()
+    ChunkContinuity.record(local: .init(5, chunk: (1, 4)), of: "shop", storedAtMs: now, in: &table)
+    #expect(ChunkContinuity.knows("shop", in: table) && !ChunkContinuity.knows("other", in: table))
+    for arrival in [ticket("eu"), ProducerArrival.unknown, ProducerArrival.moved(createdIn: nil)] {
+      for (name, next, isRefused) in [("shop", Int32(2), false), ("shop", 3, true), ("other", 1, true)] {
+        var chunks = ChunkContinuity()
+        chunks.attach(
+          name, arrival, to: RegionTag(region: "eu", incarnation: 1), after: .unknown, doubtsAll: true, nowMs: now)
+        let refusal = chunks.refusal(of: .init(5, chunk: (next, 4)), from: name, mark: nil, table)
+        #expect((refusal != nil) == isRefused)
+      }
+    }
+  }
+
   @Test func aNamesakesOldMessageDoesNotStandForAChunk() {
     var table = ReplicatedSequences()
     table.record("shop", Mark(sequence: 9), region: "us", incarnation: 1, storedAtMs: now)

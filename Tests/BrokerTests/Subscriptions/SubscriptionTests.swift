@@ -1,5 +1,6 @@
 @testable import Subscriptions
 import Bytes
+import PulsarWire
 import TestSupport
 import Testing
 
@@ -30,6 +31,42 @@ import Testing
         #expect(delivery.ackSet == nil)
       }
     }
+  }
+
+  @Test(arguments: [SubscriptionType.exclusive, .shared])
+  func chunksAcknowledgedBeforeTheLastAreReportedUntilAReset(type: SubscriptionType) async throws {
+    func chunk(_ index: Int32, of number: Int64) throws -> ByteBuffer {
+      try StoredEntry.make(publishTimeMs: 2_000_000 + number, chunks: 2) {
+        ($0.uuid, $0.chunkID) = ("m\(number)", index)
+      }
+    }
+    try await SubscriptionHarness.with { harness in
+      let subscription = try await harness.open()
+      let (consumer, sink) = try await harness.consumer(subscription, type: type)
+      // A whole message whose last chunk is stored twice, and the beginning of another.
+      let positions = try await harness.append([chunk(0, of: 1), chunk(1, of: 1), chunk(1, of: 1), chunk(0, of: 2)])
+      await harness.wait(sink, count: 4)
+      try await harness.on {
+        #expect(consumer.acknowledge(positions.map { Acknowledgement($0) }) == nil)
+        #expect(subscription.droppedChunksAtMs == nil && subscription.backlogEntries == 0)
+      }
+      try await harness.append([chunk(1, of: 2)])
+      await harness.wait(sink, count: 5)
+      #expect(try await harness.on { subscription.droppedChunksAtMs } == 2_000_002)
+      try await subscription.seek(to: positions[3])
+      let (_, again) = try await harness.consumer(subscription, type: type)
+      await harness.wait(again, count: 2)
+      #expect(try await harness.on { subscription.droppedChunksAtMs } == nil)
+    }
+  }
+
+  @Test func aLastChunkWithoutItsFirstIsSuspectUnlessTheSubscriptionWasMoved() {
+    var watch = ChunkWatch()
+    let last = Position(ledgerID: 1, entryID: 1)
+    let afterLoading = watch.deliverLast(last, of: 7, publishTimeMs: 5)
+    watch.moved(nowMs: 5)
+    let afterMoving = watch.deliverLast(last, of: 7, publishTimeMs: 5)
+    #expect(afterLoading && !afterMoving)
   }
 
   @Test(arguments: [SubscriptionType.exclusive, .shared])

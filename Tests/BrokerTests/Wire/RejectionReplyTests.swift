@@ -120,6 +120,28 @@ import Testing
     }
   }
 
+  @Test func aMessageIsStoredIfItsRejectionWasLostAndThePolicyRelaxed() async throws {
+    try await TestRegion.with { region in
+      let name = try TopicName(Self.topics[0])
+      try await region.policies.updateNamespace(.publicDefault) { $0.deduplicationEnabled = true }
+      let client = try await connect(region, as: "Pulsar-Java-v4.0.8", to: Self.topics[0])
+      let large = try WireClient.entry(String(repeating: "m", count: 2000))
+      for limit in [1000, 5000] {
+        try await region.policies.updateTopicPolicies(name) { $0.maxMessageSize = limit }
+        await region.broker.policyUpdater.policiesChanged(.publicDefault)
+        try await client.send(SendCommand(producerID: 1, sequenceID: 0), large)
+        try await send([1], client)
+        guard limit == 1000 else { break }
+        #expect(try await client.receive(.sendError).sendError.error == .notAllowedError)
+        _ = try await client.receive(.closeProducer)
+        try await client.producer(Self.topics[0], name: "p")
+      }
+      #expect(try await client.receiptsAmongMessages(2) == [0, 1])
+      #expect(try await accepted(region) == 2)
+      try await client.close()
+    }
+  }
+
   @Test func javaIsClosedAfterAChecksumError() async throws {
     try await TestRegion.with { region in
       let client = try await connect(region, as: "Pulsar-Java-v4.0.8", to: Self.topics[0])
