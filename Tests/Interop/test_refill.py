@@ -289,6 +289,8 @@ def test_a_refill_keeps_the_residency_rule_of_a_lost_origin(tmp_path):
         publish(us, range(3))
         eventually(lambda: eu.admin("GET", "persistent/acme/orders") and entries(eu) == 3)
         us.kill()
+        forced = "failover run acme/orders --to ap --force --yes --ignore-problems"
+        assert "a rule of us keeps its messages out of ap" in cli(sites, forced, code=1)
         refill = "replication refill acme/orders --region ap --allow-producers --yes"
         assert "use --without us" in cli(sites, f"{refill} --lost us", code=1)
         cli(sites, f"{refill} --without us")

@@ -191,10 +191,14 @@ struct FailoverChecks {
       .warning, .pulsarCluster, "Apache Pulsar clusters cannot be fenced",
       items: survey.states.values.flatMap(\.pulsarClusters), remedy: "Their clients keep publishing and consuming.")
     guard survey.unreachable.keys.contains(where: survey.home.isActive) else { return }
+    let isUnheard: Bool = situation.sources.contains {
+      if case .lastReport(nil) = $0.observation { true } else { false }
+    }
     add(
       .warning, .otherSurvivor, "these regions may have messages of a lost region that \(target) lacks",
       items: survey.states.keys.filter { $0 != target },
-      remedy: "A forced failover collects them first, and reports what it could not collect.")
+      remedy: "A forced failover collects them first, and reports what it could not collect."
+        + (isUnheard ? " The lost region's residency rules are unknown: check that they allow \(target)." : ""))
   }
 
   private func hasNoBacklog(_ source: String) -> Bool {

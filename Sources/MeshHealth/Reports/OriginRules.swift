@@ -18,4 +18,10 @@ package struct OriginRules: Sendable {
       incarnations[status.region] = status.origin.incarnation
     }
   }
+
+  /// A lost origin that keeps its messages out of `target`, if a forced failover could collect them from another region.
+  /// - Parameter survivors: the regions that answer.
+  package func origin(forbidding target: String, among lost: Set<String>, survivors: Set<String>) -> String? {
+    survivors.isSubset(of: [target]) ? nil : lost.sorted().first { denied[$0]?.contains(target) == true }
+  }
 }

@@ -85,8 +85,16 @@ package struct FailoverPlan: Encodable, Sendable {
     needsCredentials = settings["authenticationEnabled"] == "true"
 
     let members = Set(survey.states.keys).union(unreachable.keys)
-    var situation: Readiness = Readiness(
-      namespace, to: to, isForced: isForced, in: Readiness.Mesh(members.sorted().compactMap { mesh[$0]?.reports }))
+    let reports: [MeshReports] = members.sorted().compactMap { mesh[$0]?.reports }
+    if isForced, refusal == nil, home.region != to,
+      let origin = OriginRules(of: "\(namespace)", in: reports)
+        .origin(forbidding: to, among: Set(unreachable.keys), survivors: Set(survey.states.keys))
+    {
+      refusal =
+        "a rule of \(origin) keeps its messages out of \(to), but the failover would collect them from the other "
+        + "regions. Fail over to one of those instead"
+    }
+    var situation: Readiness = Readiness(namespace, to: to, isForced: isForced, in: Readiness.Mesh(reports))
     var known: [String: FailoverFacts] = [:]
     let wait: Duration = isForced || refusal != nil ? .zero : patience
     for name in members.sorted() where name != to {

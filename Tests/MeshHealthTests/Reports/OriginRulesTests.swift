@@ -20,4 +20,13 @@ import Testing
     #expect(OriginRules(of: "a/n", in: [eu, MeshReports(local: status("us"))]).denied["us"]?.isEmpty == true)
     #expect(OriginRules(of: "a/other", in: [eu]).denied.isEmpty)
   }
+
+  @Test func aLostOriginForbidsOnlyATargetThatWouldCollectItsMessages() {
+    var eu = MeshReports(local: status("eu"))
+    eu.others = [RelayedStatus(status: status("us", denied: ["ap"]), ageMs: 1_000_000, via: "us")]
+    let rules = OriginRules(of: "a/n", in: [eu])
+    #expect(rules.origin(forbidding: "ap", among: ["us"], survivors: ["eu", "ap"]) == "us")
+    #expect(rules.origin(forbidding: "eu", among: ["us"], survivors: ["eu", "ap"]) == nil)
+    #expect(rules.origin(forbidding: "ap", among: ["us", "eu"], survivors: ["ap"]) == nil)
+  }
 }
