@@ -52,6 +52,7 @@ package struct RefillPlan: Sendable {
   private let isTargetProtected: Bool
   private let partitioningConflict: PartitioningConflict?
   private let areAllActive: Bool
+  private let isTargetActive: Bool
 
   /// - Parameter state: the target's.
   init(
@@ -59,6 +60,7 @@ package struct RefillPlan: Sendable {
   ) {
     self.senders = senders
     isTargetProtected = state.isProtected == true
+    isTargetActive = state.activeRegion == order.region
     areAllActive = state.hasNamespace ? state.activeRegion == nil : senders.epochs.values.allSatisfy { $0 == 0 }
     mergesEpochs =
       state.epoch != nil && senders.epochs.count == senders.incarnations.count
@@ -117,7 +119,8 @@ package struct RefillPlan: Sendable {
     }
     guard !options.allowsLoss else { return nil }
     if let doubt = verdicts.doubt(in: target) {
-      return "\(doubt). Include the active region if it has a copy, or add --allow-loss"
+      return
+        "\(doubt). Include the active region if it has a copy, or add --allow-loss to `meridian replication refill`"
     }
     guard replaces, let topic = topics.first(where: { $0.target?.isUnused == false && mayReorderKeys($0) }) else {
       return nil
@@ -204,6 +207,13 @@ package struct RefillPlan: Sendable {
     guard needsPreparation else { return lines }
     warn("The last message ID will change. \(MessageIDSeries.checkpointRepair) This affects") {
       $0.target?.showsSharedIDs == true && (replaces || lacksEarlierIncarnation($0))
+    }
+    warn(
+      "\(target) has lost its verdicts with these topics, so a void transaction that used no other topic can appear. "
+        + "Continue only if their consumers can tolerate repeated output"
+    ) { topic in
+      isTargetActive && topic.target?.isUnused != false
+        && topic.sources.values.contains { $0.mayHaveVoidOutput == true && $0.localMessages > 0 }
     }
     warn("Every source has trimmed the oldest messages of these topics, so those are not restored") { topic in
       topic.target?.isUnused != false && !topic.sources.isEmpty

@@ -161,6 +161,7 @@ extension Replicator {
     guard mayFollow else { return }
     var expected: Watermark?
     if let watermark {
+      if watermark.position > before { noteRelayedTransactions() }
       noteOrphaned(watermark.position)
       checkAdopted(against: watermark.position, isResuming: false)
       if watermark.position <= before || watermark.position < log.firstPosition ?? .earliest

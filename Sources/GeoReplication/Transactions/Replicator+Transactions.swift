@@ -27,10 +27,16 @@ extension Replicator: TransactionCarrier {
   var transactionHistory: Position {
     let own: Position = transactions?.sent.historyThrough ?? .earliest
     guard following.isIndirect, topic.transactions.isUsed else { return own }
+    return max(own, history(of: plannedRelays))
+  }
+
+  private var plannedRelays: [String] {
     let plan: ReplicationPlan = topic.policies.plan
-    let path: [String] =
-      plan.relay?.path(from: link.region, to: link.remote, through: plan.remoteClusters.contains) ?? []
-    return max(own, history(of: path))
+    return plan.relay?.path(from: link.region, to: link.remote, through: plan.remoteClusters.contains) ?? []
+  }
+
+  private var lastRelays: [String] {
+    relay?.table.path(of: OriginKey(region: link.region, incarnation: link.incarnation), to: link.remote) ?? []
   }
 
   private func history(of regions: [String]) -> Position {
@@ -59,15 +65,19 @@ extension Replicator: TransactionCarrier {
       var entry = TransactionRule.Entry(
         header, metadata, at: facts.position, isInView: facts.position <= topic.log.trimmedThrough)
     else { return verdict }
-    entry.isOld = facts.storedAtMs < WallClock.nowMs() - TransactionRule.oldAfterMs
-    switch sender.treat(entry, facts, after: state.lastRead, by: transactionRule, in: topic) {
-    case .sendPlain:
-      // Only a refill asks for the active region's verdicts.
-      if entry.isAtomic, refillID == nil, topic.mayBeVoidElsewhere(epoch: header.brokerEntryMetadata?.publishEpoch ?? 0)
-      {
-        noteUnjudged(atMs: WallClock.nowMs())
-      }
-      return verdict
+    let nowMs: Int64 = WallClock.nowMs()
+    entry.isOld = facts.storedAtMs < nowMs - TransactionRule.oldAfterMs
+    let treatment: TransactionRule.Treatment = sender.treat(
+      entry, facts, after: state.lastRead, by: transactionRule, in: topic)
+    // Only a refill asks for the active region's verdicts.
+    if entry.isAtomic, !entry.isRecord, refillID == nil,
+      treatment.mayMissVerdict(ageMs: nowMs &- facts.storedAtMs, isJudge: topic.isJudge(link.remote)),
+      topic.mayBeVoidElsewhere(epoch: header.brokerEntryMetadata?.publishEpoch ?? 0)
+    {
+      noteUnjudged(atMs: nowMs)
+    }
+    switch treatment {
+    case .sendPlain: return verdict
     case .sendWithID:
       var facts: ReplicatorState.EntryFacts = facts
       facts.keepsTransaction = true
@@ -77,10 +87,26 @@ extension Replicator: TransactionCarrier {
     }
   }
 
+  /// Relays have delivered the entries after the cursor, which this replicator does not read.
+  func noteRelayedTransactions() {
+    guard topic.transactions.isUsed else { return }
+    let (after, replicators): (Position, [String: any TopicReplicator]) = (state.acknowledged, topic.runningReplicators)
+    // A relay that got history without IDs cannot leave the void part out, not even in a refill.
+    let isInherited: Bool = (plannedRelays + lastRelays).contains { region in
+      guard let sent = (replicators[region] as? Replicator)?.transactions?.sent else { return false }
+      return sent.unjudgedAtMs != nil && after < sent.historyThrough
+    }
+    let ageMs: Int64 = Int64(exactly: ((lag(now: .now())?.seconds ?? 0) * 1000).rounded()) ?? 0
+    let isLate: Bool =
+      TransactionRule.Treatment.sendWithID.mayMissVerdict(ageMs: ageMs, isJudge: topic.isJudge(link.remote))
+      && refillID == nil && after >= transactionHistory && topic.mayBeVoidElsewhere(epoch: 0)
+    if isInherited || isLate { noteUnjudged(atMs: WallClock.nowMs()) }
+  }
+
   /// The audit reports it from the cursor.
   private func noteUnjudged(atMs: Int64?) {
     let isChange: Bool = (transactions?.sent.unjudgedAtMs == nil) != (atMs == nil)
-    transactions?.sent.unjudgedAtMs = atMs
+    sender.sent.unjudgedAtMs = atMs
     guard isChange else { return }
     saveProperties()
     flushProperties()
@@ -134,9 +160,7 @@ extension Replicator: TransactionCarrier {
   var vouchedRange: VouchedRange {
     var range: VouchedRange = VouchedRange()
     guard topic.transactions.isUsed else { return range }
-    let carriers: [String] =
-      relay?.table.path(of: OriginKey(region: link.region, incarnation: link.incarnation), to: link.remote) ?? []
-    range.after = max(transactionHistory, history(of: carriers))
+    range.after = max(transactionHistory, history(of: lastRelays))
     range.gaps = state.remote.gaps.records
     // Gaps whose records were dropped may be anywhere before the oldest record.
     if state.remote.gaps.count > range.gaps.count {

@@ -158,7 +158,8 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     case .order where group.mayBeVoid == true:
       finding(
         .order, "may show void transactions in \(topics), whose history came from a formerly active region",
-        remedy: "Run \(replace).", headline: "may show void transactions of \(namespace)")
+        remedy: "Run \(replace). Repair a relay before the regions that it serves.",
+        headline: "may show void transactions of \(namespace)")
     case .order:
       finding(
         .order, "has got a lost region's messages of \(topics) after newer ones, so its order differs",

@@ -71,6 +71,11 @@ package struct TopicVerdicts: Sendable {
     standing.hasTransactions = topic.transactions.isUsed
     standing.followsForcedFailover = topic.transactions.isUsed && topic.lastUndrainedEpoch > 0
     if topic.log.trimmedThrough > .earliest { standing.isTrimmed = true }
+    if let active: String = topic.fence?.home.region,
+      let cursor: TopicCursor = topic.log.cursors[Topic.replicatorCursorName(active)]
+    {
+      standing.unjudgedAtMs = cursor.properties[.unjudgedAtMs]
+    }
     standing.hasSkips = topic.inboundGaps.values.contains { $0.records.contains { $0.reason == .skipped } }
     for (origin, last) in topic.watermarks where last > OriginPosition.none {
       let position: Position = Position(ledgerID: last.ledgerID, entryID: last.entryID)

@@ -88,12 +88,10 @@ import Transactions
   private func diverge(_ mesh: GeoMesh, _ divergence: Divergence = .delivered, input: String? = nil) async throws
     -> TransactionID
   {
-    let others = mesh.names.filter { $0 != "us" }
+    let others = mesh.names.filter { $0 != "us" && mesh.topology.isLinked("us", $0) }
     try await transact("kept", in: mesh["us"])
-    for other in others {
-      await expect(["kept-0"], in: mesh[other])
-      try await mesh.cut("us", other)
-    }
+    for region in mesh.regions { await expect(["kept-0"], in: region) }
+    for other in others { try await mesh.cut("us", other) }
     let id = try await transact("void", in: mesh["us"], input: input)
     try await mesh.kill("us")
     try await failOver(mesh, to: "eu", isForced: true)
@@ -122,6 +120,7 @@ import Transactions
       try await mesh["eu"].broker.deleter.deleteTopic(b, force: true)
       let plan = try await mesh.refiller(of: "eu").plan(mesh.order("eu", topic: b))
       #expect(plan.refusal == nil && plan.order.voidTransactions?.ids == [id])
+      #expect(plan.warnings.contains { $0.contains("has lost its verdicts") && $0.hasSuffix("\(b)") })
     }
   }
 
@@ -181,15 +180,44 @@ import Transactions
     }
   }
 
-  /// The topics in which an audit by `us` finds that `ap` may show void transactions.
-  private func warned(_ mesh: GeoMesh) async -> [TopicName] {
+  @Test func theWarningFollowsHistoryThroughARelay() async throws {
+    try await withMesh(GeoMesh.triangle + ["ap-sa"], relays: true) { mesh in
+      try await diverge(mesh)
+      let home = mesh["eu"].broker.resolver.home(of: mesh.namespace)
+      for name in ["ap", "sa"] {
+        try await mesh.rebuild(name) { $0.home = home }
+        await expect(["kept-0", "void-0"], in: mesh[name])
+        await eventually { await warned(mesh, in: name) == [a, b] }
+      }
+    }
+  }
+
+  @Test(arguments: [false, true]) func aRebuiltActiveRegionHasNoVerdicts(hasHistory: Bool) async throws {
+    try await withMesh { mesh in
+      let id = try await diverge(mesh)
+      if hasHistory {
+        let home = mesh["eu"].broker.resolver.home(of: mesh.namespace)
+        try await mesh.rebuild("eu") { $0.home = home }
+        await eventually { await warned(mesh, in: "eu") == [a, b] }
+      } else {
+        try await rebuild("eu", mesh)
+      }
+      var options = RefillPlan.Options()
+      options.replaces = hasHistory
+      let plan = try await mesh.refiller(of: "eu").plan(mesh.order("eu", topic: hasHistory ? a : nil), options)
+      #expect(plan.verdicts.unknown.contains(id) && plan.refusal != nil)
+    }
+  }
+
+  /// The topics in which an audit by `us` finds that the region may show void transactions.
+  private func warned(_ mesh: GeoMesh, in name: String = "ap") async -> [TopicName] {
     func work(_ job: CopyWork.Job, in region: String, with peer: String) async -> [CopyWork.Result] {
       let incarnation = mesh[peer].broker.configuration.incarnation
       return await CopyWork(job: job, topics: [a, b], peer: peer, incarnation: incarnation, isThorough: true)
         .answer(by: mesh[region].broker)
     }
-    let copies = await work(.summarize, in: "us", with: "ap").compactMap(\.summary)
-    let results = await work(.compare(copies: copies, record: CopyRecord()), in: "ap", with: "us")
+    let copies = await work(.summarize, in: "us", with: name).compactMap(\.summary)
+    let results = await work(.compare(copies: copies, record: CopyRecord()), in: name, with: "us")
     return results.filter { $0.shortfall?.mayBeVoid == true }.map(\.topic).sorted()
   }
 

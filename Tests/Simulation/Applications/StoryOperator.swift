@@ -143,7 +143,7 @@ final class StoryOperator: @unchecked Sendable {
   // MARK: Regions
 
   func refill(_ target: String, replacing topic: TopicName? = nil) throws {
-    let trims: Bool = story.has(.trimming)
+    let mayLackVerdicts: Bool = story.has(.trimming) || target == active
     let mayDiffer: Bool = story.has(.allActive) || story.has(.eventTime)
     try admin.complete("refill \(target)") { [self, stage] regions in
       for allowsLoss in [false, true] {
@@ -163,8 +163,8 @@ final class StoryOperator: @unchecked Sendable {
             }
             break
           }
-          // The active region has trimmed the evidence.
-          guard trims, !allowsLoss, "\(error)".contains("verdict is unknown") else { throw error }
+          // The active region has trimmed or lost the evidence.
+          guard mayLackVerdicts, !allowsLoss, "\(error)".contains("verdict is unknown") else { throw error }
         }
       }
     }

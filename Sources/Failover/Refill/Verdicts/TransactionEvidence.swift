@@ -22,6 +22,8 @@ package struct TransactionEvidence: Codable, Hashable, Sendable {
     package var hasSkips: Bool = false
     /// True if its log no longer shows all that it has hidden.
     package var isTrimmed: Bool?
+    /// As ``CopySummary/unjudgedAtMs``, for the active region's copy.
+    package var unjudgedAtMs: Int64?
     package var watermarks: [RefillTopic.Origin] = []
     /// The watermarks of the lost regions when this one took over.
     package var cuts: [RefillTopic.Origin] = []

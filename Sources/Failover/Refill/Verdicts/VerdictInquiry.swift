@@ -47,8 +47,15 @@ struct VerdictInquiry: Sendable {
     guard all.contains(where: { $0.followsForcedFailover || $0.hasSkips }) else { return }
 
     let judge: [TopicName: TransactionEvidence]? = active.flatMap { sites[$0] == nil ? nil : evidence[$0] ?? [:] }
+    let isBlank: Bool = judge?.values.contains(where: \.standing.hasTransactions) == false
     try await ask(&evidence) { topic, copy in
-      copy.standing.hasTransactions ? .suspects(active: judge.map { $0[topic]?.standing ?? .init() }) : nil
+      var standing: TransactionEvidence.Standing? = judge.map { $0[topic]?.standing ?? .init() }
+      // A rebuilt active region has lost its verdicts, as if it had trimmed everything.
+      if active == plan.order.region, isBlank || copy.standing.unjudgedAtMs != nil {
+        standing?.isTrimmed = true
+        if copy.standing.unjudgedAtMs != nil { standing?.cuts = [] }
+      }
+      return copy.standing.hasTransactions ? .suspects(active: standing) : nil
     }
     var ids: Set<TransactionID> = verdicts.void
     for copy in evidence.values.flatMap(\.values) {

@@ -139,7 +139,10 @@ final class Repairs: @unchecked Sendable {
     defer { if sites.home.isActive(region) { workload.restartReaders(of: topic) } }
     do {
       try await run(request, in: region)
-    } catch let error where "\(error)".contains("could bring back old values") {
+    } catch let error
+      where "\(error)".contains("could bring back old values")
+      || sites.home.region == region && "\(error)".contains("verdict is unknown")
+    {
       // Every other refusal comes first.
       request.options.allowsLoss = true
       try await run(request, in: region)
