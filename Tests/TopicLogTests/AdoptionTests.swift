@@ -1,6 +1,7 @@
 import TestSupport
 import Bytes
 import EventLoops
+import MetadataStore
 import Testing
 
 @testable import TopicLog
@@ -36,6 +37,30 @@ struct AdoptionTests {
     // Who had it open has lost it.
     await #expect(throws: TopicLogError.fenced(topic: name)) { _ = try await new.append("zombie") }
     try await again.close()
+  }
+
+  @Test("are not attached if the caller refuses a log that has trimmed later entries")
+  func trimmedMeanwhile() async throws {
+    let record = TopicRecord.with { $0.trimmedThrough = PositionRecord(Position(ledgerID: 6, entryID: 0)) }
+    try await metadata.put("/topics/" + name, try record.encoded())
+    func adopt(_ id: Int64) async throws {
+      let ledger = TopicLog.AdoptedLedger(ledgerID: id, entries: 1, size: 1, createdAtMs: 1)
+      try await TopicLog.adopt([ledger], into: name, keptBy: "adopted", in: metadata) { _ in throw CancellationError() }
+    }
+    await #expect(throws: CancellationError.self) { try await adopt(5) }
+    try await adopt(7)
+    #expect(try await TopicLog.ledgers(of: name, in: metadata)?.log == [7])
+  }
+
+  @Test("keep their copies in tiered storage when a restored log trims past them")
+  func copiesAfterARestore() async throws {
+    let record = TopicRecord.with { $0.trimmedThrough = PositionRecord(Position(ledgerID: 6, entryID: 0)) }
+    try await metadata.put("/topics/" + name, try record.encoded())
+    for expected: OffloadedCopies.State in [.obsolete, .unknown] {
+      let copies: OffloadedCopies? = try await OffloadedCopies.read(of: name, in: metadata)
+      #expect(copies?.state(ledgerID: 5, token: 1, writtenMs: 1) == expected)
+      try await RestoreMark.renew(in: metadata)
+    }
   }
 
   @Test("can be told by the first entry of each")

@@ -4,6 +4,7 @@ import EventLoops
 import Ledgers
 import MetadataStore
 import PulsarWire
+import Schemas
 import TopicLog
 import Transactions
 
@@ -31,6 +32,8 @@ struct AdoptionSurvey: Sendable {
   private var unreadable: [(source: Source, reason: String)] = []
   /// The transactions whose commit may be in an unreadable ledger. ``store()`` aborts them in all topics.
   private(set) var unknown: [TransactionID] = []
+  /// Of the topic's own ledgers.
+  private(set) var schemaUses: [LedgerID: SchemaReuse.Uses] = [:]
 
   /// - Parameter chosen: the ledgers to adopt. Without any, the transactions of the topic's present log are decided.
   init(
@@ -188,9 +191,14 @@ struct AdoptionSurvey: Sendable {
   private mutating func add(_ stored: LedgerEntry, of source: Source, addsTransaction: Bool) {
     // A topic's replay skips what it cannot parse too.
     guard let header = try? EntryHeader.parse(stored.payload), let broker = header.brokerEntryMetadata,
-      let id = broker.transaction, !broker.isVoid, addsTransaction || trails[id] != nil,
-      let metadata = try? MessageMetadataView(header.metadata)
+      addsTransaction || broker.transaction != nil, let metadata = try? MessageMetadataView(header.metadata)
     else { return }
+    if addsTransaction, let storedAtMs: Int64 = broker.brokerTimestampMs, let bytes = metadata.schemaVersion,
+      let version: Int64 = SchemaRecord.version(of: bytes.readableBytesView)
+    {
+      schemaUses[source.id, default: [:]][version] = storedAtMs
+    }
+    guard let id = broker.transaction, !broker.isVoid, addsTransaction || trails[id] != nil else { return }
     let entry: TransactionTrail.Entry = TransactionTrail.Entry(
       metadata.markerType.flatMap { TransactionRecord(decoding: header.payload, markerType: $0) },
       isLocal: broker.origin == nil,

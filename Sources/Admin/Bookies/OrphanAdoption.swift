@@ -88,13 +88,15 @@ struct OrphanAdoption: Sendable {
     }
     let survey: AdoptionSurvey = try await AdoptionSurvey(
       of: source, adopting: chosen, among: all, operations, archive: search.archive)
+    let reuse: SchemaReuse = try await schemaReuse(in: survey, chosen, of: source)
+    if reuse.hasFreeNumbers, !isDryRun { try await RestoreMark.renew(in: operations.metadata) }
     guard !chosen.isEmpty || !survey.correctedTopics.isEmpty || !repair.isEmpty else {
-      let notes: [String] = ["No orphaned ledgers found for \(source)"] + repair.warnings
+      let notes: [String] = ["No orphaned ledgers found for \(source)"] + repair.warnings + reuse.warnings
       throw AdminFailure(404, notes.joined(separator: "; "))
     }
     if !allowsLoss {
       let forView: String? = try await viewRefusal(chosen, of: source)
-      let refusals: [String] = [survey.refusal, forView].compactMap { $0 }
+      let refusals: [String] = [survey.refusal, forView, reuse.refusal(adopting: source)].compactMap { $0 }
       guard refusals.isEmpty else { throw AdminFailure(409, refusals.joined(separator: ". ")) }
     }
     var parts: [Part] = []
@@ -105,6 +107,8 @@ struct OrphanAdoption: Sendable {
         404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
     }
     if !isDryRun {
+      // Checking the ledgers can take long. After this point, a refusal leaves changes behind.
+      if !allowsLoss, let refusal = try await viewRefusal(chosen, of: source) { throw AdminFailure(409, refusal) }
       try await survey.store()
       if !repair.isEmpty {
         try await TopicLog.correct(
@@ -112,15 +116,24 @@ struct OrphanAdoption: Sendable {
         // A bookie that has joined since the backup is unknown while it is down.
         for id in repair.dropped { try await operations.forget(id) }
       }
-      try await give(parts)
+      try await give(parts, of: source)
     }
     return Outcome(
       topic: topic.description,
       ledgers: parts.map { .init(ledgerId: $0.id, entries: $0.last + 1, length: $0.length) },
       subscription: subscription, dryRun: isDryRun, correctedTopics: survey.correctedTopics,
       incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description),
-      droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID), warnings: losses + repair.warnings
-    )
+      droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID),
+      warnings: losses + repair.warnings + reuse.refusals + reuse.warnings)
+  }
+
+  private func schemaReuse(in survey: AdoptionSurvey, _ chosen: [OrphanSearch.Found], of source: TopicName)
+    async throws -> SchemaReuse
+  {
+    var owners: [LedgerID: TopicName] = [:]
+    for found in chosen { owners[found.report.ledgerId] = found.report.topic.flatMap { try? TopicName($0) } ?? source }
+    let uses: [LedgerID: SchemaReuse.Uses] = survey.schemaUses.filter { source == topic || owners[$0.key] != nil }
+    return try await SchemaReuse(uses, in: topic, attaching: owners, operations.metadata)
   }
 
   private func isMeant(_ found: OrphanSearch.Found, _ source: TopicName, _ ids: Set<LedgerID>?) -> Bool {
@@ -180,8 +193,11 @@ struct OrphanAdoption: Sendable {
       let log: StoredLog = try await StoredLog.read(name: topic.storagePath, metadata: operations.metadata),
       log.cursors[CompactionCursor.name] != nil, log.trimmedThrough.ledgerID >= first
     else { return nil }
-    return
-      "\(topic) is compacted and has deleted messages that followed ledger \(first), so it is unknown which of the ledger's keys "
+    return viewRefusal(from: first, of: source)
+  }
+
+  private func viewRefusal(from first: LedgerID, of source: TopicName) -> String {
+    "\(topic) is compacted and has deleted messages that followed ledger \(first), so it is unknown which of the ledger's keys "
       + "were deleted since. Adopt it into a different topic, and publish the values that you need again: meridian ledgers adopt "
       + "NAME --of \(source). With --allow-loss, it is attached, but the compacted view lacks its values and deletions"
   }
@@ -278,7 +294,7 @@ struct OrphanAdoption: Sendable {
 
   // MARK: Giving
 
-  private func give(_ parts: [Part]) async throws {
+  private func give(_ parts: [Part], of source: TopicName) async throws {
     // What is published next must be in a ledger with a higher number.
     if let last = parts.map(\.id).max() { try await LedgerNumbers.follow(last, in: operations.metadata) }
     for part in parts {
@@ -293,8 +309,13 @@ struct OrphanAdoption: Sendable {
       ledger.copy = part.found.copy
       return ledger
     }
+    let isCompacted: Bool = try await TopicLog.hasCursor(
+      CompactionCursor.name, of: topic.storagePath, in: operations.metadata)
     do {
-      try await TopicLog.adopt(ledgers, into: topic.storagePath, keptBy: subscription, in: operations.metadata)
+      try await TopicLog.adopt(ledgers, into: topic.storagePath, keptBy: subscription, in: operations.metadata) {
+        (first: Int64) in
+        if isCompacted, !allowsLoss { throw AdminFailure(409, viewRefusal(from: first, of: source)) }
+      }
     } catch let error as TopicLogError {
       throw AdminFailure(409, "\(error)")
     }

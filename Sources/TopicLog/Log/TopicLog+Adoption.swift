@@ -73,8 +73,11 @@ extension TopicLog {
   /// Gives a topic closed ledgers that belong to nobody, each at its place in the order of ids. A topic that does not exist is
   /// made. Whoever has it open loses it, and finds them when it is opened again.
   /// - Parameter cursor: the name of a new cursor before the first of them, without which they would be trimmed at once.
+  /// - Parameter ifTrimmedAfter: gets the first of them if later entries were trimmed, and throws to attach nothing. No trim can
+  ///   come between this check and the attachment.
   public static func adopt(
-    _ ledgers: [AdoptedLedger], into name: String, keptBy cursor: String, in metadata: any MetadataStore
+    _ ledgers: [AdoptedLedger], into name: String, keptBy cursor: String, in metadata: any MetadataStore,
+    ifTrimmedAfter: @Sendable (Int64) throws -> Void = { _ in }
   ) async throws {
     guard let first = ledgers.map(\.ledgerID).min() else { return }
     let key = TopicKeys(name: name).cursor(cursor)
@@ -91,7 +94,9 @@ extension TopicLog {
       throw TopicLogError.cursor(topic: name, cursor: cursor, reason: "a cursor with that name already exists")
     }
     do {
-      try await insert(ledgers, name, metadata, nowMs)
+      try await insert(ledgers, name, metadata, nowMs) { record in
+        if record.hasTrimmedThrough, record.trimmedThrough.position.ledgerID >= first { try ifTrimmedAfter(first) }
+      }
     } catch {
       // The failure that led here is the one to report.
       try? await metadata.delete(key, expected: .exactly(version))
@@ -126,7 +131,7 @@ extension TopicLog {
 
   private static func insert(
     _ ledgers: [AdoptedLedger], _ name: String, _ metadata: any MetadataStore, _ nowMs: Int64,
-    also change: @Sendable (inout TopicRecord) -> Void = { _ in }
+    also change: @Sendable (inout TopicRecord) throws -> Void = { _ in }
   ) async throws {
     let key = TopicKeys(name: name).topic
     while true {
@@ -147,7 +152,7 @@ extension TopicLog {
       record.ledgers.sort { $0.ledgerID < $1.ledgerID }
       record.condemnedLedgers.removeAll { id in ledgers.contains { $0.ledgerID == id } }
       for copy in ledgers.compactMap(\.copy) { record.move(to: copy, nowMs: nowMs) }
-      change(&record)
+      try change(&record)
       record.noteAdoption(of: ledgers.map(\.ledgerID), nowMs: nowMs)
       // Another owner: who has the log open must not write over this.
       record.epoch += 1

@@ -12,6 +12,7 @@ package struct OffloadedCopies: Sendable {
   }
 
   private let locations: [Int64: LedgerLocation]
+  /// -1 if trimming proves nothing.
   private let trimmedThrough: Int64
   private let createdAtMs: Int64
 
@@ -19,10 +20,12 @@ package struct OffloadedCopies: Sendable {
   package static func read(of name: String, in metadata: any MetadataStore) async throws -> OffloadedCopies? {
     guard let stored = try await metadata.get(TopicKeys(name: name).topic) else { return nil }
     let record: TopicRecord = try TopicRecord(stored, of: name)
+    var trimmedThrough: Int64 = record.hasTrimmedThrough ? record.trimmedThrough.position.ledgerID : -1
+    // A restored log trims past ledgers that it has never listed, and whose copies still await adoption.
+    if trimmedThrough >= 0, try await RestoreMark.read(in: metadata) != nil { trimmedThrough = -1 }
     return OffloadedCopies(
       locations: Dictionary(try record.segments(of: name).map { ($0.ledgerID, $0.location) }) { first, _ in first },
-      trimmedThrough: record.hasTrimmedThrough ? record.trimmedThrough.position.ledgerID : -1,
-      createdAtMs: record.createdAtMs)
+      trimmedThrough: trimmedThrough, createdAtMs: record.createdAtMs)
   }
 
   /// - Parameter writtenMs: when the store received the copy.

@@ -5,6 +5,7 @@ import Foundation
 import Ledgers
 import MetadataStore
 import PulsarWire
+import Schemas
 import Telemetry
 import TestSupport
 import Testing
@@ -39,7 +40,8 @@ struct OrphanRoutesTests {
 
   /// The entry of one message, as a broker stores it.
   private static func entry(
-    _ index: Int64, names topic: String? = nil, in transaction: UInt64? = nil, from region: String? = nil
+    _ index: Int64, names topic: String? = nil, in transaction: UInt64? = nil, from region: String? = nil,
+    schema: Int64? = nil
   ) throws
     -> ByteBuffer
   {
@@ -50,6 +52,7 @@ struct OrphanRoutesTests {
     broker.encode(into: &entry)
     var metadata = ProtoMessageMetadata()
     (metadata.producerName, metadata.sequenceID, metadata.publishTime) = ("shop", UInt64(index), 1)
+    if let schema { metadata.schemaVersion = Data(SchemaRecord.bytes(of: schema)) }
     let encoded: [UInt8] = try metadata.serializedBytes()
     entry.writeInteger(UInt32(encoded.count))
     entry.writeBytes(encoded)
@@ -169,6 +172,27 @@ struct OrphanRoutesTests {
       let done = try await api.call("PUT", adopt + "&allow_loss=true")
       #expect(done.status == 200 && done.text.contains("0:7"))
       #expect(try await api.metadata.keys(prefix: "/adoption-verdicts/") == ["/adoption-verdicts/0-7"])
+    }
+  }
+
+  @Test("are refused where the number of their schema stands for another one")
+  func reusedSchemaVersion() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      let other: String = "persistent://demo/orders/other"
+      for name in [Self.topic, other] {
+        let record: SchemaRecord = try await SchemaRegistry(metadata: api.metadata).register(
+          TopicName(name), SchemaDefinition(type: .string, data: []), from: .upload, strategy: .full,
+          allowsAutoUpdate: true)
+        #expect(record.version == 0)
+      }
+      _ = try await Self.lost([Self.entry(0, names: Self.topic, schema: 0)], api)
+      let adopt: String = "/api/v1/ledger/adopt?of=\(Self.topic)&topic="
+      for name in [Self.topic, other] {
+        let refused = try await api.call("PUT", adopt + name)
+        #expect(refused.status == 409 && refused.text.contains("schema version 0"))
+      }
+      #expect(try await api.call("PUT", adopt + "persistent://demo/orders/new").status == 200)
     }
   }
 
