@@ -83,7 +83,9 @@ struct JoinCommand: AsyncParsableCommand {
     (operation.listener, operation.linkURLs) = (listener, try linkURLsByCluster(admins))
     let plan: JoinPlan = try await operation.plan()
     for line in plan.authorityLines { print(line) }
-    for finding in plan.findings { note(finding.text) }
+    for finding in plan.findings {
+      if finding.severity == .warning { Output.note("Warning: \(finding.text)\n") } else { note(finding.text) }
+    }
     guard !dryRun else { return plan.changes.showDryRun() }
 
     ChangedRegions.announce(admins.affected(by: plan.changes))

@@ -42,6 +42,11 @@ struct ReplicationDiff {
       let summary: String = "replicate \(name) to \(missing.joined(separator: ", "))"
       plan.add(.replication, try RegionChange(region.name, summary, "POST", path, grown))
     }
+    if plan.purpose != .rebuild, view.home?.region == nil, !region.destinations(of: name).isEmpty {
+      for added in missing where view.wanted.copies.count(where: { $0.destinations.contains(added) }) > 1 {
+        plan.report(.warning, KeyOrderWarning.finding(adding: added, to: name).text)
+      }
+    }
     if copy.settings[NamespaceSetting.allowed] == nil, !policies.allowedClusters.isEmpty,
       let denied = missing.first(where: { !policies.allowedClusters.contains($0) })
     {

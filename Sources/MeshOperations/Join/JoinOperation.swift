@@ -30,6 +30,9 @@ package struct JoinOperation: MeshOperation {
     var plan: JoinPlan = try await joiner.plan(listener: listener, linkURLs: linkURLs, admitsWitnesses: true)
     let storing: [RegionClient] = regions.filter { !plan.witnesses.contains($0.name) }
     plan.add(trustChanges: try await RetiredCredentials.removals(among: storing))
+    if !plan.namespaceChanges.isEmpty {
+      plan.warnings = try await KeyOrderWarning.findings(joining: storing, in: namespaces)
+    }
     return plan
   }
 

@@ -12,6 +12,7 @@ package struct JoinPlan: OperationPlan {
   package private(set) var authorities: [(region: String, authority: RegionAuthority)] = []
   /// Sentences for the operator.
   package private(set) var notes: [String] = []
+  var warnings: [Finding] = []
 
   /// The names of the witnesses among the members.
   package let witnesses: [String]
@@ -20,7 +21,7 @@ package struct JoinPlan: OperationPlan {
 
   package var changes: [RegionChange] { linkChanges + namespaceChanges }
   package var steps: [String] { changes.steps }
-  package var findings: [Finding] { notes.map { Finding(.operation, .notice, $0) } }
+  package var findings: [Finding] { notes.map { Finding(.operation, .notice, $0) } + warnings }
 
   /// The fingerprints for the operator to compare.
   package var authorityLines: [String] {

@@ -124,9 +124,11 @@ package struct EnableOperation: MeshOperation {
     }
     try await shareAddress(among: regions.filter { !unsynced.contains($0.name) }, changes: &changes, notes: &notes)
     notes += try await voidOutputNotes(known: reports.first?.region)
+    let warnings: [Finding] = try await KeyOrderWarning.findings(
+      joining: regions.filter { !unsynced.contains($0.name) }, in: [namespace])
     return Plan(
       source: source, differences: comparison.differences, join: join, changes: changes, relay: relay,
-      findings: notes.map { Finding(.operation, .notice, $0) })
+      findings: notes.map { Finding(.operation, .notice, $0) } + warnings)
   }
 
   /// Regions that have different addresses are left to `meridian failover run`.
@@ -162,7 +164,7 @@ package struct EnableOperation: MeshOperation {
       lines.append("All regions get the values of \(source):")
       lines += plan.differences.lines(layout.indented(by: 2)).map { "  \($0)" }
     }
-    return lines + plan.findings.map { "Note: \($0.text)" }
+    return lines + plan.findings.map { ($0.severity == .warning ? "Warning: " : "Note: ") + $0.text }
   }
 
   package func run(_ plan: Plan, progress: @escaping @Sendable (SetupProgress) -> Void) async throws -> Outcome {
