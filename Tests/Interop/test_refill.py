@@ -296,3 +296,26 @@ def test_a_refill_keeps_the_residency_rule_of_a_lost_origin(tmp_path):
         cli(sites, f"{refill} --without us")
         assert entries(ap) == 0
         assert "lacks" not in cli(sites, "verify acme/orders --exclude us", code=None)
+
+
+def test_the_way_out_of_a_rebuilt_origins_residency_rule_works(tmp_path):
+    with Sites(tmp_path, ("us", "eu", "ap")) as sites:
+        us, eu, ap = sites.all
+        cli(sites, "replication enable acme/orders --regions us,eu --retention 1d")
+        us.admin("POST", "namespaces/acme/orders/permissions/shop", ["produce"])
+        publish(us, range(3))
+        eventually(lambda: eu.admin("GET", "persistent/acme/orders") and entries(eu) == 3)
+        us.kill()
+        shutil.rmtree(us.directory / "data")
+        us.start()
+        cli(sites, "replication refill acme/orders --region us --from eu --yes")
+        assert "Warning: ap gets the history" in cli(
+            sites, "replication enable acme/orders --regions us,eu,ap --dry-run"
+        )
+        us.admin("POST", "namespaces/acme/orders/enforcedResidencyDeny", ["ap"])
+        refill = "replication refill acme/orders --region ap --from eu --without us --yes"
+        eventually(lambda: "before us was rebuilt" in cli(sites, f"{refill} --dry-run", None), 30, 1)
+        remedy = cli(sites, refill, 1).split("in eu: meridian ")[1].splitlines()[0]
+        cli(sites, f"{remedy} --context eu")
+        cli(sites, refill)
+        assert ap.admin("GET", "persistent/acme/orders") == []

@@ -15,7 +15,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
       to continue after an interruption. See docs/guides/rebuild-a-region.md.
 
       Grants and shared policies come from the other regions, and not from the file.
-      The command moves no namespace and accepts no loss. It refuses while the region
+      The command moves no namespace and deletes no copy. It refuses while the region
       is still the active one. If the region has a new CA, it stops before opening it:
       give applications the new trust file, and repeat the command.
 
@@ -35,6 +35,8 @@ struct MeshRebuildCommand: AsyncParsableCommand {
   var rate: SizeArgument?
   @Option(help: ArgumentHelp("How long to wait without progress before exiting with an error.", valueName: "duration"))
   var maxStall: String = "5m"
+  @Flag(help: "Continue even if a transaction's verdict is unknown. It is listed, and may be restored in part.")
+  var allowLoss: Bool = false
   @Flag(help: "Show the plan without changing anything.") var dryRun: Bool = false
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
   @Option(help: ArgumentHelp("Rebuild a region of the local mesh in this directory, not a context.", valueName: "dir"))
@@ -53,6 +55,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     var operation: RebuildOperation = RebuildOperation(spec, of: region, in: members)
     (operation.lost, operation.omitted) = (Arguments.items(lost), Arguments.items(without))
     operation.bytesPerSecond = rate.map { Int64($0.bytes) }
+    operation.allowsLoss = allowLoss
     operation.stallTimeout = try RegionTimeout.positive("--max-stall", maxStall)
     let plan: RebuildPlan = try await operation.plan()
     let name: String = plan.region.name

@@ -5,7 +5,7 @@ import MeshHealth
 
 /// Makes a region that has started empty a full member again: it joins, refills, restores the votes and opens the region.
 ///
-/// Each part reads the regions again, so an interrupted run can be repeated. No namespace moves, and no loss is accepted.
+/// Each part reads the regions again, so an interrupted run can be repeated. No namespace moves.
 package struct RebuildOperation: MeshOperation {
   package enum Progress: Sendable {
     case setup(SetupProgress)
@@ -16,6 +16,7 @@ package struct RebuildOperation: MeshOperation {
   package var lost: [String] = []
   package var omitted: [String] = []
   package var bytesPerSecond: Int64?
+  package var allowsLoss: Bool = false
   /// How long a refill may make no progress, and how long the region may take to become eligible.
   package var stallTimeout: Duration = .seconds(300)
 
@@ -118,7 +119,7 @@ package struct RebuildOperation: MeshOperation {
     _ request: RefillRequest, isNew: Bool, _ regions: RegionSet, _ progress: @escaping @Sendable (Progress) -> Void
   ) async throws {
     var request: RefillRequest = request
-    request.bytesPerSecond = bytesPerSecond
+    (request.bytesPerSecond, request.options.allowsLoss) = (bytesPerSecond, allowsLoss)
     if try await members.client(target).regions(of: request.namespace) == nil {
       // The old region may have been lost during a refill of its own.
       _ = try await RefillCancellation(request, of: target, in: regions).run { _ in }

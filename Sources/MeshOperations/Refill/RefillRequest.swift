@@ -124,7 +124,6 @@ package struct RefillRequest: Sendable {
     }
     let rules: OriginRules = OriginRules(of: namespace.description, in: reports)
     let target: String = plan.order.region
-    let held: [RefillTopic.Origin] = plan.topics.flatMap(\.sources.values).flatMap(\.watermarks)
     var warnings: [String] = []
     for origin in plan.origins.subtracting([target]).sorted() {
       let isLost: Bool = plan.order.lostRegions.contains(origin)
@@ -139,8 +138,22 @@ package struct RefillRequest: Sendable {
       let rule: String = "a rule of \(origin) keeps its messages of \(namespace) out of \(target)"
       // The sources forward an earlier incarnation's messages even if its region is left out.
       let current: String = "\(incarnation)"
-      if held.contains(where: { $0.region == origin && $0.incarnation != current }) {
-        throw MeshError("\(rule), but a refill would send those from before \(origin) was rebuilt")
+      var remedies: [String] = []
+      for topic in plan.topics {
+        for (source, copy) in topic.sources where !copy.excludesTarget {
+          guard copy.watermarks.contains(where: { $0.region == origin && $0.incarnation != current }) else { continue }
+          let others: [String] = Set(copy.destinations + [source]).subtracting([target]).sorted()
+          remedies.append(
+            "  in \(source): meridian topics set-replication-clusters \(topic.name.partitionedTopic) --clusters "
+              + others.joined(separator: ","))
+        }
+      }
+      guard remedies.isEmpty else {
+        let refusal: [String] = [
+          "\(rule), but a refill would send those from before \(origin) was rebuilt.",
+          "Remove the rule, or keep these topics out of \(target). Then repeat the command:",
+        ]
+        throw MeshError(lines: refusal + Set(remedies).sorted())
       }
       if isLost { throw MeshError("\(rule). To refill the other messages, use --without \(origin) instead of --lost") }
     }
