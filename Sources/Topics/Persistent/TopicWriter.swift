@@ -565,12 +565,8 @@ struct TopicWriter: Sendable {
     var chosen: ProducerDeduplication.Mark?
     let move: LastMove = LastMove(topic.policies.common.home, topic.policies.common.epochTrail)
     let region: RegionTag = ProducerNumbering(topic).region
-    // Earlier releases do not record local chunks, so without a forced failover a missing record proves nothing.
-    let doubtsAll: Bool =
-      topic.policies.common.home?.region != nil
-      || hasOtherRegions && ChunkContinuity.knows(name, in: topic.writerState.progress.judge.mirror.replicated)
     topic.writerState.progress.judge.chunks.attach(
-      name, arrival, to: region, after: move, doubtsAll: doubtsAll, nowMs: nowMs)
+      name, arrival, to: region, after: move, doubtsAll: hasOtherRegions, nowMs: nowMs)
     if topic.policies.isDeduplicationEnabled {
       chosen = topic.writerState.progress.judge.mirror.replicated.mark(
         for: name, arrival, present: present, region: topic.localCluster, incarnation: topic.incarnation, nowMs: nowMs,

@@ -48,8 +48,8 @@ struct ChunkContinuity: Sendable {
       guard mark?.covers(previous) == true || replicated.has(previous, of: Self.key(name), sinceMs: sinceMs) else {
         return BrokerError(
           .notAllowed,
-          "The earlier chunks of message \(sequence.first) were sent to another region, and have not arrived here: send the "
-            + "whole message again")
+          "The earlier chunks of message \(sequence.first) are unknown here, and may have been sent to another region: send "
+            + "the whole message again")
       }
     }
     forget(name)
@@ -71,11 +71,6 @@ struct ChunkContinuity: Sendable {
     local chunk: Sequence, of name: String, storedAtMs: Int64, in replicated: inout ReplicatedSequences
   ) {
     replicated.record(key(name), .after(chunk), region: "\0", incarnation: 0, storedAtMs: storedAtMs)
-  }
-
-  /// Whether a chunk of that producer is recorded, from any region.
-  static func knows(_ name: String, in replicated: ReplicatedSequences) -> Bool {
-    !replicated.sequenceIDs(of: key(name)).isEmpty
   }
 
   /// Not the producer's own name, because deduplication must not use IDs that were stored while it was off.

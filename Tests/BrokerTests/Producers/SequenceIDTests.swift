@@ -162,7 +162,6 @@ import Testing
   @Test func aProducerThatShowsNoMoveContinuesOnlyRecordedChunks() {
     var table = ReplicatedSequences()
     ChunkContinuity.record(local: .init(5, chunk: (1, 4)), of: "shop", storedAtMs: now, in: &table)
-    #expect(ChunkContinuity.knows("shop", in: table) && !ChunkContinuity.knows("other", in: table))
     for arrival in [ticket("eu"), ProducerArrival.unknown, ProducerArrival.moved(createdIn: nil)] {
       for (name, next, isRefused) in [("shop", Int32(2), false), ("shop", 3, true), ("other", 1, true)] {
         var chunks = ChunkContinuity()
