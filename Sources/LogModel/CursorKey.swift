@@ -137,6 +137,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case withdrawnThroughEntry = "meridian.withdrawn.*.throughEntry"
   /// The latest failover epoch in which the log was empty.
   case emptyEpoch = "meridian.log.emptyEpoch"
+  /// When a commit was last applied whose verdict was forgotten.
+  case appliedUnjudgedAtMs = "meridian.txn.appliedUnjudged"
   case logEpoch = "meridian.log.epoch"
   case missedIntentLedger = "meridian.intents.missed.ledger"
   case missedIntentEntry = "meridian.intents.missed.entry"

@@ -69,8 +69,9 @@ package struct CopyRules {
 
   /// A warning that lasts as long as its messages.
   package var disorder: Shortfall? {
-    if let sentAtMs = theirs.unjudgedAtMs, let sinceMs = own?.retainsSinceMs, sinceMs &- Self.slackMs <= sentAtMs {
-      var warning = Shortfall(.order, in: theirs.topic, last: .init(ledgerID: -1, entryID: -1, storedAtMs: sentAtMs))
+    let times: [Int64?] = [theirs.unjudgedAtMs, own?.appliedUnjudgedAtMs]
+    if let atMs = times.compactMap({ $0 }).max(), let sinceMs = own?.retainsSinceMs, sinceMs &- Self.slackMs <= atMs {
+      var warning = Shortfall(.order, in: theirs.topic, last: .init(ledgerID: -1, entryID: -1, storedAtMs: atMs))
       warning.mayBeVoid = true
       return warning
     }

@@ -56,6 +56,8 @@ package struct CopySummary: Codable, Sendable {
   package var restoredAtMs: Int64?
   /// When the other region was last sent a commit that may be void, without the active region's verdict.
   package var unjudgedAtMs: Int64?
+  /// When this copy last applied a commit whose verdict was forgotten.
+  package var appliedUnjudgedAtMs: Int64?
   package var keys: FailoverFacts.Keys?
   /// The age and the size at which its policies discard a backlog.
   package var expiryMs: Int64?

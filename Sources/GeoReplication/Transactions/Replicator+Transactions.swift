@@ -70,8 +70,7 @@ extension Replicator: TransactionCarrier {
     let treatment: TransactionRule.Treatment = sender.treat(
       entry, facts, after: state.lastRead, by: transactionRule, in: topic)
     // Only a refill asks for the active region's verdicts.
-    if entry.isAtomic, !entry.isRecord, refillID == nil,
-      treatment.mayMissVerdict(ageMs: nowMs &- facts.storedAtMs, isJudge: topic.isJudge(link.remote)),
+    if treatment == .sendPlain, entry.isAtomic, refillID == nil,
       topic.mayBeVoidElsewhere(epoch: header.brokerEntryMetadata?.publishEpoch ?? 0)
     {
       noteUnjudged(atMs: nowMs)
@@ -96,11 +95,7 @@ extension Replicator: TransactionCarrier {
       guard let sent = (replicators[region] as? Replicator)?.transactions?.sent else { return false }
       return sent.unjudgedAtMs != nil && after < sent.historyThrough
     }
-    let ageMs: Int64 = Int64(exactly: ((lag(now: .now())?.seconds ?? 0) * 1000).rounded()) ?? 0
-    let isLate: Bool =
-      TransactionRule.Treatment.sendWithID.mayMissVerdict(ageMs: ageMs, isJudge: topic.isJudge(link.remote))
-      && refillID == nil && after >= transactionHistory && topic.mayBeVoidElsewhere(epoch: 0)
-    if isInherited || isLate { noteUnjudged(atMs: WallClock.nowMs()) }
+    if isInherited { noteUnjudged(atMs: WallClock.nowMs()) }
   }
 
   /// The audit reports it from the cursor.

@@ -35,18 +35,10 @@ struct TransactionRule: Sendable, Equatable {
     case waitForPeer
 
     var waits: Bool { self == .wait || self == .waitForPeer }
-
-    /// Whether the receiver could show a committed message although the active region has made it void.
-    /// - Parameter isJudge: whether the receiver is that region, which stores late entries as void.
-    func mayMissVerdict(ageMs: Int64, isJudge: Bool) -> Bool {
-      self == .sendPlain || self == .sendWithID && !isJudge && ageMs >= TransactionRule.verdictKeptMs
-    }
   }
 
   /// Well before coordinators forget an outcome. A receiver would then follow a commit marker that a failover has voided.
   static let oldAfterMs: Int64 = 3_600_000
-  /// Half of the time for which coordinators keep an outcome, because the receiver must still ask for it.
-  static let verdictKeptMs: Int64 = 12 * 3_600_000
 
   var peer: Peer
   /// The entries up to here are history. The other parts of their transactions may have been trimmed long ago.

@@ -47,9 +47,6 @@ extension Topic {
     epoch < lastUndrainedEpoch && sharedPolicies.value.common.home?.region != localCluster
   }
 
-  /// Whether that region is the active one.
-  package func isJudge(_ region: String) -> Bool { sharedPolicies.value.common.home?.region == region }
-
   /// The end of what a region that starts now gets as history: it precedes every entry of an undecided transaction.
   /// Nil if the log has had no transactions.
   package var transactionHistoryEnd: Position? {

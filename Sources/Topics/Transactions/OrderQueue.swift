@@ -130,6 +130,10 @@ final class OrderQueue: @unchecked Sendable {
         completion(.decided(outcome, destinations: topic.sharedPolicies.value.plan.remoteClusters.sorted()))
       case .wait: parked[order.id, default: []].append(request)
       case .resolve(let outcome):
+        // The audit reports it. The same cursor holds the snapshot, so the outcome is never saved without it.
+        if case .resolve(_, _, .some(true)) = order, desk.buffer.open[order.id] != nil {
+          topic.progressCursor.properties[.appliedUnjudgedAtMs] = standing.nowMs
+        }
         desk.resolve(order.id, outcome, topic)
         completion(.applied)
       case .awaitQuorum(let position):

@@ -13,11 +13,12 @@ package enum ParticipantOrder: Codable, Hashable, Sendable {
   /// Stores the marker, unless the topic has one of this epoch.
   case mark(TransactionID, TransactionOutcome, epoch: Int, isImmediate: Bool, participants: [String: Int])
   /// Applies an outcome that the coordinator has stored, without an entry in the log.
-  case resolve(TransactionID, TransactionOutcome)
+  /// `isUnjudged` is true for a commit that a failover may have made void, and whose verdict is forgotten.
+  case resolve(TransactionID, TransactionOutcome, isUnjudged: Bool? = nil)
 
   package var id: TransactionID {
     switch self {
-    case .enrol(let id, _, _, _, _, _, _), .mark(let id, _, _, _, _), .resolve(let id, _), .resume(let id, _): id
+    case .enrol(let id, _, _, _, _, _, _), .mark(let id, _, _, _, _), .resolve(let id, _, _), .resume(let id, _): id
     }
   }
 }

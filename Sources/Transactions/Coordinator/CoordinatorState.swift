@@ -199,7 +199,7 @@ package struct CoordinatorState: Sendable {
     if let outcome = journal.outcomes.applying(to: key) {
       return .ended(outcome, isFinished: !own.governs(key), isVerdict: journal.outcomes[key] != nil)
     }
-    if capacity == .predecessor, journal.outcomes[key.denial] != nil {
+    if capacity == .predecessor, journal.outcomes[key.denial] == .aborted {
       return .ended(.void, isFinished: true, isVerdict: true)
     }
     if own.mayGovern(key) { return .open }

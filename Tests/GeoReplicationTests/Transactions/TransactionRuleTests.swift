@@ -62,15 +62,6 @@ extension SentTransactions {
     #expect(treatments(.init(peer: .capable), record) == [.sendWithID, .sendWithID, .sendWithID])
   }
 
-  @Test func aBacklogCanOutliveItsVerdictExceptInTheActiveRegion() {
-    let (withID, hour, day) = (TransactionRule.Treatment.sendWithID, Int64(3_600_000), Int64(86_400_000))
-    #expect(withID.mayMissVerdict(ageMs: day, isJudge: false))
-    #expect(!withID.mayMissVerdict(ageMs: hour, isJudge: false))
-    #expect(!withID.mayMissVerdict(ageMs: day, isJudge: true))
-    #expect(TransactionRule.Treatment.sendPlain.mayMissVerdict(ageMs: 0, isJudge: true))
-    #expect(!TransactionRule.Treatment.skip.mayMissVerdict(ageMs: day, isJudge: false))
-  }
-
   @Test func everyOtherStreamCarriesOnlyCommittedMessages() {
     var inView = entry(5)
     inView.isInView = true

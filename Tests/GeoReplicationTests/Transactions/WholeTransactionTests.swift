@@ -180,6 +180,26 @@ import Transactions
     }
   }
 
+  @Test func aCommitWhoseVerdictWasForgottenIsReportedUntilItIsReplaced() async throws {
+    try await withMesh { mesh in
+      let (transactions, caller) = (mesh["us"].broker.transactions, TransactionCaller(role: ""))
+      let id = try await transactions.handle(.open(timeoutMs: 3_600_000), coordinator: 0, by: caller)
+      _ = try await transactions.handle(.add(id, topics: [a]), coordinator: 0, by: caller)
+      try await TestProducer("late", to: a, in: mesh["us"], transaction: id).send(1)
+      await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
+      #expect(await warned(mesh, in: "eu") == [])
+      await eventually {
+        _ = try? await mesh["eu"].broker.topics.existingTopic(a).onLoop {
+          $0.transactions.perform(.resolve(id, .committed, isUnjudged: true)) { _ in }
+        }
+        return await warned(mesh, in: "eu") == [a]
+      }
+      _ = try await transactions.handle(.end(id, commits: true), coordinator: 0, by: caller)
+      try await mesh.refill("eu", topic: a, replaces: true)
+      await eventually { await warned(mesh, in: "eu") == [] }
+    }
+  }
+
   @Test func theWarningFollowsHistoryThroughARelay() async throws {
     try await withMesh(GeoMesh.triangle + ["ap-sa"], relays: true) { mesh in
       try await diverge(mesh)

@@ -148,7 +148,7 @@ final class ModelTopic {
       }
       guard isImmediate else { return isConfirmed(states[id]!.markerPosition) ? .held : .retry(reason: "no quorum") }
       end(id, outcome, isDurable: true)
-    case .resolve(let id, let outcome): if undecided.contains(id) { end(id, outcome, isDurable: false) }
+    case .resolve(let id, let outcome, _): if undecided.contains(id) { end(id, outcome, isDurable: false) }
     }
     return .applied
   }

@@ -47,6 +47,30 @@ import Testing
     #expect(step([whole[0]], NamespaceStanding(epoch: 1)) == .followMarkers)
   }
 
+  @Test(arguments: [NamespaceStanding.Entry.forced, .drained], [false, true])
+  func topicsLearnThatAVerdictWasForgotten(entry: NamespaceStanding.Entry, isForgotten: Bool) {
+    let bench = CoordinatorBench(region: "ap", judge(entry))
+    let whole = [part(a, .committed), part(b, .committed)]
+    let status: RegionAnswer.Status = isForgotten ? .forgotten : .ended(.committed, isFinished: true, isVerdict: true)
+    let order = ParticipantOrder.resolve(id, .committed, isUnjudged: isForgotten && entry == .forced ? true : nil)
+    bench.handle(.reported(whole))
+    bench.answer { _ in .statuses([status]) }
+    #expect(bench.reply(.applied) == [order, order])
+    // A topic has missed the order.
+    bench.reload()
+    bench.handle(.reported([whole[1]]))
+    #expect(bench.reply(.applied) == [order])
+  }
+
+  @Test(arguments: [false, true]) func withoutAnActiveRegionOnlyOwnOutcomesCanBeForgotten(isForgotten: Bool) {
+    var standing = NamespaceStanding(epoch: 2)
+    standing.lastForcedEpoch = 1
+    let bench = CoordinatorBench(region: "ap", standing)
+    if isForgotten { bench.state.replay(.forgot(id.number)) }
+    bench.handle(.reported([part(a, .committed)]))
+    #expect(bench.reply(.applied) == [.resolve(id, .committed, isUnjudged: isForgotten ? true : nil)])
+  }
+
   @Test func theActiveRegionJudges() {
     let (open, half) = ([part(a, nil), part(b, nil)], [part(a, .committed), part(b, nil)])
     #expect(

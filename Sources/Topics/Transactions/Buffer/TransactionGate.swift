@@ -92,7 +92,7 @@ struct TransactionGate: Sendable {
     let id: TransactionID = order.id
     let isBusy: Bool = flights[id]?.controls ?? 0 > 0
     switch order {
-    case .resolve(_, let outcome): return .resolve(outcome)
+    case .resolve(_, let outcome, _): return .resolve(outcome)
     case .enrol(_, let role, let openedAtMs, let deadlineMs, let epoch, let isAtomic, _):
       if isBusy { return .wait }
       if isAtomic, let reply: ParticipantReply = Self.obstacle(to: epoch, standing) { return .reply(reply) }

@@ -103,7 +103,7 @@ struct EndRouter: Sendable {
         .end(id, commits: commits, by: request.caller), to: decider, about: namespace, at: moment, in: &journal)
     }
     guard parts == nil, replicas.knowsAll(in: namespace, at: moment, in: &journal) else { return nil }
-    if standing.epoch > 0, journal.outcomes[key.denial] == nil {
+    if standing.epoch > 0, journal.outcomes[key.denial] != .aborted {
       journal.log(.ended(key.denial, following: 0, .aborted, atMs: moment.nowMs), gating: id)
     }
     guard standing.hasSynchronousQuorum || !own.numbers.hasOwnTag(id.number) else { return .unknown }

@@ -47,6 +47,13 @@ struct ReplicaRules {
 
   // MARK: Other regions
 
+  /// Whether a commit rests only on a marker that a forced failover may have left behind. The active region cannot tell
+  /// an outcome that it has forgotten from a transaction that it never saw.
+  var isUnjudged: Bool {
+    guard told == .forgotten, let marker = Self.latestMarker(of: parts) else { return false }
+    return marker.region != region && marker.epoch < standing.epoch && standing.entry(after: marker.epoch) != .drained
+  }
+
   private var stepWithoutActiveRegion: Step {
     guard let first = parts.first else { return .wait }
     // This region has not heard of an activation yet.

@@ -194,7 +194,12 @@ struct Replicas: Sendable {
     let (epoch, nowMs): (Int, Int64) = (rules.standing.epoch, rules.nowMs)
     switch rules.step {
     case .wait: break
-    case .end(let outcome, let cause): end(id, in: namespace, outcome, cause, nowMs: nowMs, in: &journal)
+    case .end(let outcome, let cause):
+      // Stored, because a topic can miss the order.
+      if outcome == .committed, rules.isUnjudged {
+        journal.log(.ended(key.denial, following: 0, .committed, atMs: nowMs), gating: id)
+      }
+      end(id, in: namespace, outcome, cause, nowMs: nowMs, in: &journal)
     case .verdict(let outcome):
       own.take(rules.enteredParts, as: key, verdict: outcome, epoch: epoch, nowMs: nowMs, in: &journal)
       Self.count(outcome, .failover, of: rules.parts, nowMs: nowMs, in: &journal)
@@ -204,7 +209,10 @@ struct Replicas: Sendable {
       journal.counters.adopted += 1
     case .followMarkers:
       for part in rules.parts where ReplicaRules.isReleasable(part) {
-        journal.emit(.order(part.topic, .resolve(id, .committed)))
+        // No region judges any more, so only an outcome here could have shown that it is void.
+        let isUnjudged: Bool =
+          !part.isLocal && part.epoch < rules.standing.lastForcedEpoch && journal.outcomes.mayHaveForgotten(id)
+        journal.emit(.order(part.topic, .resolve(id, .committed, isUnjudged: isUnjudged ? true : nil)))
         replicas[id]?[namespace]?.parts[part.topic] = nil
         partCounts[namespace] -= 1
       }
@@ -279,7 +287,10 @@ struct Replicas: Sendable {
     _ id: TransactionID, in namespace: NamespaceName, _ outcome: TransactionOutcome,
     in journal: inout CoordinatorJournal
   ) {
-    for part in parts(of: id, in: namespace) ?? [] { journal.emit(.order(part.topic, .resolve(id, outcome)), for: id) }
+    let isUnjudged: Bool =
+      outcome == .committed && journal.outcomes[TransactionKey(id, in: namespace).denial] == .committed
+    let order: ParticipantOrder = .resolve(id, outcome, isUnjudged: isUnjudged ? true : nil)
+    for part in parts(of: id, in: namespace) ?? [] { journal.emit(.order(part.topic, order), for: id) }
     remove(id, in: namespace)
   }
 
