@@ -55,7 +55,12 @@ extension MeshView {
     let running: Set<String> = Set(currentStatuses.map(\.region))
     for index in all.indices where running.contains(all[index].origin) { all[index].isOriginRunning = true }
     let lost: Set<String> = Set(losses.map(\.origin))
-    let settled: Set<String> = running.union(acceptedLosses.map(\.origin.region))
+    // The acceptance for an earlier incarnation says nothing about the last one.
+    let latest: [OriginID] = members.compactMap { $0.status?.origin }
+    let accepted: [AcceptedLoss] = acceptedLosses.inForce(among: currentStatuses).filter { loss in
+      !latest.contains { $0.region == loss.origin.region && $0 != loss.origin }
+    }
+    let settled: Set<String> = running.union(accepted.map(\.origin.region))
     // No relay returns messages to their origin. That is a loss, which has its own finding.
     return all.filter { $0.origin != $0.to && (lost.contains($0.origin) || !settled.contains($0.origin)) }
   }

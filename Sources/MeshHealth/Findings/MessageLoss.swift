@@ -117,7 +117,7 @@ struct LossDetector {
 
   private func losses(of holding: OriginHolding, heldBy holder: RegionStatus) -> [MessageLoss] {
     let origin = holding.origin
-    guard holding.state != .accepted, !accepted.cover(origin, throughMs: holding.newestMs) else { return [] }
+    guard !accepted.inForce(among: current).cover(origin, throughMs: holding.newestMs) else { return [] }
     let successor = current.first { $0.region == origin.region }
     guard successor?.origin != origin else { return [] }
     let isRebuilt = successor != nil || holding.state == .replaced
@@ -125,7 +125,9 @@ struct LossDetector {
 
     var losses: [MessageLoss] = []
     if isRebuilt {
-      let marks = holding.marks.filter { !$0.isSettled(for: origin.region) }
+      let marks = holding.marks.filter {
+        !$0.isSettled(for: origin.region) && !wasRefilled($0, of: origin, heldBy: holder)
+      }
       losses += group(marks, and: holding.otherNamespaces, of: holding, missingIn: origin.region, heldBy: holder.region)
         .filter { holding.refilledNamespaces?.contains($0.namespace) != true }
     }
@@ -147,6 +149,20 @@ struct LossDetector {
     return losses
   }
 
+  /// A region that has left a namespace is no source of its refill, but a source may have sent the same messages.
+  private func wasRefilled(_ mark: OriginHolding.Mark, of origin: OriginID, heldBy holder: RegionStatus) -> Bool {
+    let namespace: String = mark.namespace
+    guard holder.state(of: namespace) == nil, let count = mark.missing?[origin.region] else {
+      return false
+    }
+    return current.contains { source in
+      guard let theirs = source.holding(of: origin), theirs.refilledNamespaces?.contains(namespace) == true,
+        let sent = theirs.marks.first(where: { $0.topic == mark.topic }), let sentCount = sent.missing?[origin.region]
+      else { return false }
+      return sentCount >= count && (sent.ledger, sent.entry) >= (mark.ledger, mark.entry)
+    }
+  }
+
   /// The namespaces whose unlisted partitions may differ, and which the origin had not reported as replicated.
   private func unlisted(of holding: OriginHolding, differingIn survivor: RegionStatus) -> [String] {
     guard let theirs = survivor.holding(of: holding.origin), survivor.isComplete, theirs.isComplete, holding.isComplete,
@@ -163,16 +179,14 @@ struct LossDetector {
   /// The holder's watermarks that are ahead of the survivor's, in topics that the origin replicated to both.
   private func marks(of holding: OriginHolding, missingIn survivor: RegionStatus) -> [OriginHolding.Mark] {
     let theirs = survivor.holding(of: holding.origin) ?? OriginHolding(origin: holding.origin, state: .silent)
-    guard survivor.isComplete, theirs.isComplete, theirs.state == .silent || theirs.state == .replaced else {
-      return []
-    }
+    guard survivor.isComplete, theirs.isComplete, theirs.state != .live else { return [] }
     let byTopic = Dictionary(theirs.marks.map { ($0.topic, $0) }) { first, _ in first }
     let namespaces = Set(theirs.marks.map(\.namespace))
     let contact = survivor.contact(with: holding.origin)
     return holding.marks.filter { mark in
-      guard !mark.isSettled(for: survivor.region), !accepted.cover(holding.origin, throughMs: mark.storedAtMs) else {
-        return false
-      }
+      guard !mark.isSettled(for: survivor.region) else { return false }
+      // A survivor that still applies an acceptance lists no watermarks, but has no message that is newer.
+      if theirs.state == .accepted, accepted.cover(holding.origin, throughMs: mark.storedAtMs) { return false }
       let other = byTopic[mark.topic]
       if let other {
         guard (other.ledger, other.entry) < (mark.ledger, mark.entry) else { return false }

@@ -252,7 +252,7 @@ package struct UnservedCursor: Codable, Sendable, Equatable {
 /// An operator's confirmation that the messages of an incarnation may stay missing.
 package struct AcceptedLoss: Codable, Sendable, Equatable {
   package var origin: OriginID
-  /// It covers messages published up to this time, by the origin's clock. If the origin returns, a later loss is reported again.
+  /// It covers messages published up to this time, by the origin's clock. It lapses if the origin returns.
   package var throughMs: Int64
   package var acceptedAtMs: Int64?
   package var acceptedBy: String?
@@ -263,6 +263,17 @@ package struct AcceptedLoss: Codable, Sendable, Equatable {
 extension [AcceptedLoss] {
   package func cover(_ origin: OriginID, throughMs: Int64) -> Bool {
     contains { $0.origin == origin && $0.throughMs >= throughMs }
+  }
+
+  /// Without those whose origin has reached one of the regions since. It may have sent more than the operator saw.
+  package func inForce(among statuses: [RegionStatus]) -> [AcceptedLoss] {
+    filter { loss in
+      statuses.allSatisfy { status in
+        let newestMs: Int64 = status.holding(of: loss.origin)?.newestMs ?? 0
+        let reportedAtMs: Int64 = status.contact(with: loss.origin)?.reportedAtMs ?? 0
+        return newestMs <= loss.throughMs && reportedAtMs <= loss.throughMs
+      }
+    }
   }
 }
 

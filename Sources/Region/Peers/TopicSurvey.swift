@@ -57,7 +57,8 @@ final class TopicSurvey: Sendable {
       }
       let lastMs = max(newestMs, book.contacts.first { $0.origin == origin }?.reportedAtMs ?? 0)
       let accepted = book.acceptedLosses + book.statuses.flatMap(\.status.acceptedLosses)
-      if accepted.cover(origin, throughMs: lastMs) { return .accepted }
+      let others: [RegionStatus] = book.statuses.filter(\.isFresh).map(\.status)
+      if accepted.inForce(among: others).cover(origin, throughMs: lastMs) { return .accepted }
       return isReplaced ? .replaced : .silent
     }
   }

@@ -33,6 +33,35 @@ import Testing
     #expect(found(Fixture.status("us"), eu).isEmpty, "the original has returned")
   }
 
+  @Test func anAcceptanceLapsesWhenItsOriginReturns() {
+    let accepted: [AcceptedLoss] = [AcceptedLoss(origin: Fixture.us, throughMs: 106_000)]
+    let unaware = survivor("ap", OriginHolding(origin: Fixture.us, state: .accepted), completeThroughMs: 104_500)
+    let behind = survivor("ap", Fixture.holding(.silent, entry: 4), completeThroughMs: 104_500)
+    func eu(entry: Int64, heardMs: Int64) -> RegionStatus {
+      survivor("eu", Fixture.holding(.silent, entry: entry), completeThroughMs: heardMs)
+    }
+    #expect(found(eu(entry: 5, heardMs: 106_000), behind, accepted: accepted).isEmpty)
+    #expect(found(eu(entry: 9, heardMs: 110_000), unaware, accepted: accepted) == ["ap lacks some of eu"])
+    #expect(
+      found(eu(entry: 5, heardMs: 110_000), behind, accepted: accepted) == ["ap lacks some of eu"],
+      "an older message can have arrived since")
+  }
+
+  @Test func aRegionThatHasLeftReportsOnlyWhatNoRefillHasSent() {
+    let rebuilt = Fixture.status("us", incarnation: 2)
+    var sent = Fixture.holding(.replaced, entry: 9, missing: ["us": 10, "ap": 0])
+    sent.refilledNamespaces = ["a/b"]
+    func ap(entry: Int64, count: UInt64) -> RegionStatus {
+      var status = Fixture.status("ap")
+      status.namespaces = []
+      status.origins = [Fixture.holding(.replaced, entry: entry, missing: ["us": count, "eu": 0])]
+      return status
+    }
+    #expect(found(rebuilt, survivor("eu", sent), ap(entry: 9, count: 10)).isEmpty)
+    #expect(found(rebuilt, survivor("eu", sent), ap(entry: 10, count: 10)) == ["us lacks 10 of ap"])
+    #expect(found(rebuilt, survivor("eu", sent), ap(entry: 9, count: 12)) == ["us lacks 12 of ap"])
+  }
+
   @Test func survivorsThatHoldDifferentAmounts() {
     let eu = survivor("eu", Fixture.holding(.silent, entry: 9, missing: ["ap": 5]))
     #expect(
