@@ -239,9 +239,14 @@ package struct RefillPlan: Sendable {
         "These topics started again in \(target) without their history, and stay incomplete. Refill each with --replace",
         where: wasRecreated)
     }
-    warn("A source does not replicate its own messages to \(target). Run `meridian replication enable` afterwards for")
-    {
-      $0.sources.values.contains { $0.localMessages > 0 && !$0.excludesTarget && !$0.destinations.contains(target) }
+    for source in Set(topics.flatMap(\.sources.keys)).sorted() {
+      warn(
+        "The messages from \(source) are not restored, because \(source) does not replicate to \(target). To get them, "
+          + "run `meridian replication enable` with both regions afterwards. This affects"
+      ) { topic in
+        guard let copy = topic.sources[source] else { return false }
+        return copy.localMessages > 0 && !copy.excludesTarget && !copy.destinations.contains(target)
+      }
     }
     warn("Subscriptions that are not replicated start at the earliest message in \(target)") { topic in
       subscriptions(of: topic).contains { $0.subscription.report == nil }

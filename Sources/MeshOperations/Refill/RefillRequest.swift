@@ -85,7 +85,8 @@ package struct RefillRequest: Sendable {
     if let refusal = plan.refusal { throw MeshError(refusal) }
     let setup: RefillSetup = try await RefillSetup(plan, of: namespace, target: target, sources: sources)
     let strangers: [String] = plan.origins.subtracting(named).subtracting(gone).subtracting(omitted).sorted().map {
-      "The sources have messages from \($0), which are not included. Add --from \($0), or --lost \($0) if it is gone"
+      "The messages from \($0) are not restored. To get them, run `meridian replication refill \(namespace) --region "
+        + "\(target.name)` with --from \($0), or with --lost \($0) if it is gone or has left the namespace"
     }
     return Proposal(
       plan: plan, setup: setup, regions: senders + [target],

@@ -48,6 +48,11 @@ package struct VerifyOutput {
       (outside.unreplicatedTopics, "topic", "without replication"), (outside.compactedTopics, "compacted view", ""),
     ]
     var parts: [String] = counts.filter { $0.0 > 0 }.map { counted($0, $1) + ($2.isEmpty ? "" : " \($2)") }
+    for (origin, lacking) in outside.notSent.sorted(by: { $0.key < $1.key }) {
+      for (region, count) in lacking.sorted(by: { $0.key < $1.key }) {
+        parts.append("\(region) lacks \(counted(count, "message")) from \(origin), which does not replicate there")
+      }
+    }
     parts += report.excludedRegions.map { "region \($0) (excluded)" }
     if !report.notCompared.isEmpty { parts.append("see \"Not compared\" above") }
     let regions: String = report.regions.isEmpty ? "" : " in \(report.regions.joined(separator: ", "))"
@@ -62,12 +67,19 @@ package struct VerifyOutput {
     if let count = report.exportedMessages { lines.append("Exported \(counted(count, "message")).") }
     let verdict: String =
       switch report.verdict {
-      case .equal: "EQUAL" + (report.late.isEmpty ? "" : ", except for the order of late messages")
+      case .equal: "EQUAL" + (exceptions.isEmpty ? "" : ", except for \(exceptions.joined(separator: " and "))")
       case .different: "DIFFERENT"
       case .explained: "EXPLAINED by \(explanations)"
       case .notCompared: "NOT COMPARED" + (report.comparedMessages > 0 ? " in full" : "")
       }
     return lines + ["Verdict: \(verdict)"]
+  }
+
+  private var exceptions: [String] {
+    var all: [String] = report.late.isEmpty ? [] : ["the order of late messages"]
+    let origins: String = report.outside.notSent.keys.sorted().joined(separator: ", ")
+    if !origins.isEmpty { all.append("messages from \(origins) that are not replicated to every region") }
+    return all
   }
 
   private var explanations: String {

@@ -98,6 +98,8 @@ struct OriginComparison: Sendable {
         lack.regions.append(region)
       } else if reference.isAddressed(to: region) {
         switch rules[region]?.absence(at: reference.first) {
+        case .notOwed where copies.count > 1:
+          report.outside.notSent[origin.region, default: [:]][region, default: 0] += reference.messages
         case .notOwed, nil: break
         case .unknownDuty: omit(region, "it has no messages from \(origin.region), whose destinations are unknown")
         case .unprovenDelivery:

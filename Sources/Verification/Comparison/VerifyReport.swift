@@ -85,6 +85,8 @@ package struct VerifyReport: Encodable, Sendable {
     package var unreplicatedTopics: Int = 0
     /// Topics whose compacted view reaches further back than the log, and was not compared.
     package var compactedTopics: Int = 0
+    /// By origin, then by region: messages that several regions have, but that the origin does not replicate to this one.
+    package var notSent: [String: [String: Int]] = [:]
   }
 
   /// The messages of one origin that were compared.
@@ -122,6 +124,7 @@ package struct VerifyReport: Encodable, Sendable {
       \.outside.newer, \.outside.fromPulsar, \.outside.unreplicatedTopics, \.outside.compactedTopics,
     ]
     for count in counts { self[keyPath: count] += other[keyPath: count] }
+    outside.notSent.merge(other.outside.notSent) { $0.merging($1, uniquingKeysWith: +) }
     schemas += other.schemas
     regions = Set(regions + other.regions).sorted()
     differences += other.differences

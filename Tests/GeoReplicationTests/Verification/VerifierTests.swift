@@ -116,6 +116,14 @@ import TopicLog
     #expect(report.comparedMessages == 10 && report.outside.beyondRetention == 10)
   }
 
+  @Test func anOriginThatDoesNotReplicateToARegionIsNamed() async throws {
+    ap.state.destinations["eu"] = nil
+    ap.publish(5)
+    try us.receive(0..<5, from: ap)
+    let report = try await verify(us, eu, ap)
+    #expect(report.verdict == .equal && report.outside.notSent == ["ap": ["eu": 5]])
+  }
+
   @Test func twoReceiversThatShareAHoleAreNotEqual() async throws {
     us.state.destinations["ap"] = .init()
     us.publish(3)
