@@ -39,6 +39,30 @@ namespaces:
   drill/in: { retentionTime: 1d, overrides: { us: { sendTo: [] } } }
   drill/out: { retentionTime: 1d, overrides: { eu: { sendTo: [] } } }
 """
+OVERRIDES_FILE = """
+regions: { us: {}, eu: {}, ap: {} }
+links: [{ between: [us, eu] }, { between: [us, ap] }, { between: [eu, ap] }]
+tenants: { drill: { adminRoles: [ops], overrides: { eu: { adminRoles: [local] }, ap: { adminRoles: [local] } } } }
+namespaces:
+  drill/foreign:
+    retentionTime: 1d
+    grants: { app: [produce, consume], former: [produce, consume] }
+    overrides:
+      eu: &other
+        policies: { messageTTL: 20s, retention: { retentionTimeInMinutes: 0, retentionSizeInMB: 0 } }
+        grants: { analytics: [consume], former: [consume] }
+      ap: *other
+  drill/own:
+    syncPolicies: true
+    grants: { app: [produce, consume] }
+    overrides: { us: { grants: { app: [produce], billing: [consume] }, subscriptionGrants: { s: [billing] } } }
+  drill/lists:
+    syncPolicies: true
+    topicPolicies: { a: { replication: [us, eu] }, e: { replication: [us, ap] } }
+    overrides:
+      ap: { topicPolicies: { a: { replication: [ap] } } }
+      eu: { topicPolicies: { e: { replication: [eu] } } }
+"""
 
 
 @pytest.fixture
@@ -174,6 +198,34 @@ def test_one_way_replication_keeps_its_direction_and_its_history(tmp_path, is_cl
         assert "The regions match the file" in sites.run("mesh", "apply", file, "--dry-run", "--prune")
         for name in ("in", "out"):
             assert name in sites.run("consume", f"drill/{name}/t", "--from=earliest", "-n", 1, "--context=us").split()
+
+
+def test_a_region_gets_its_own_overrides_and_not_those_of_its_source(tmp_path):
+    file = tmp_path / "mesh.yaml"
+    file.write_text(OVERRIDES_FILE)
+    with Sites(tmp_path, ("us", "eu", "ap")) as sites:
+        sites.run("mesh", "apply", file, "--yes")
+        destroy(sites.us)
+        for site in (sites.eu, sites.ap):
+            site.admin("DELETE", "namespaces/drill/foreign/permissions/former")
+        sites.us.start("--closed")
+        output = sites.run("mesh", "rebuild", file, "--region=us", "--yes")
+        assert "eu: set grant/former" in output and "us: set grant/former" in output, output
+
+        def grants(site, name):
+            found = site.admin("GET", f"namespaces/drill/{name}/permissions")
+            return {role: sorted(found[role]) for role in found.keys() - {"us", "eu", "ap"}}
+
+        us = sites.us
+        assert us.admin("GET", "tenants/drill")["adminRoles"] == ["ops"]
+        assert us.admin("GET", "namespaces/drill/foreign/messageTTL") is None
+        assert us.admin("GET", "namespaces/drill/foreign/retention")["retentionTimeInMinutes"] == 1440
+        assert grants(us, "foreign") == grants(sites.eu, "own") == {"app": ["consume", "produce"]}
+        assert grants(us, "own") == {"app": ["produce"], "billing": ["consume"]}
+        assert us.admin("GET", "namespaces/drill/own/permissions/subscription") == {"s": ["billing"]}
+        for topic, other in (("a", "eu"), ("e", "ap")):
+            assert sorted(us.admin("GET", f"persistent/drill/lists/{topic}/replication")) == [other, "us"]
+        assert "3 changes to make" in sites.run("mesh", "apply", file, "--dry-run", "--prune", code=2)
 
 
 def test_a_region_that_is_lost_during_its_own_refill_is_replaced_and_rebuilt(tmp_path):

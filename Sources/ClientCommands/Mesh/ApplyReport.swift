@@ -99,7 +99,11 @@ struct ApplyReport: Encodable {
     case .incomplete: return ["not everything is reachable and open. \(made) Repeat the command when it is."]
     case .refused: return ["the plan has problems. \(made)"]
     case .failed:
-      return errors + [done.isEmpty ? "No step was completed." : "\(made) Repeat the command to make the rest."]
+      // The plan has shown its problems.
+      let problems: [String] = findings.filter { $0.severity == .critical }.flatMap(\.lines)
+      let repeats: Bool = !problems.isEmpty && Array(errors.suffix(problems.count)) == problems
+      let causes: [String] = repeats ? Array(errors.dropLast(problems.count)) + ["the plan has problems."] : errors
+      return causes + [done.isEmpty ? "No step was completed." : "\(made) Repeat the command to make the rest."]
     }
   }
 

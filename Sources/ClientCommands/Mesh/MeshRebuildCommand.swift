@@ -14,7 +14,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
       every namespace, restores the region's votes, and opens it to clients. Repeat it
       to continue after an interruption. See docs/guides/rebuild-a-region.md.
 
-      Grants and shared policies come from the other regions, and not from the file.
+      Grants and policies come from the other regions, apart from the file's overrides.
       The command moves no namespace and deletes no copy. It refuses while the region
       is still the active one. If the region has a new CA, it stops before opening it:
       give applications the new trust file, and repeat the command.
@@ -98,7 +98,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     let moved: [String] = plan.namespaces.filter { ($0.activeRegion ?? name) != name }.map { "\($0.name)" }
     let count: String = Humanize.counted(plan.namespaces.count, "namespace")
     var lines: [String] = ["\(name) is open to clients, and has \(count) of the mesh."]
-    if hasNotes { lines.append("The notes above say what was not restored or compared.") }
+    if hasNotes { lines.append("The notes above say what was not restored or compared, or differs from the file.") }
     lines += Arguments.items(without).map {
       "Warning: \(name) lacks the messages of \($0) until \($0) returns. If it will not, repeat this with --lost \($0)."
     }
@@ -106,7 +106,7 @@ struct MeshRebuildCommand: AsyncParsableCommand {
     lines.append("To check the mesh: meridian lag --until-ok")
     lines.append("To see what still differs from the file, run `meridian mesh apply` with --dry-run.")
     return lines
-      + moved.prefix(10).map { "To fail back, if you want to: meridian failover run \($0) --to \(name)" }
+      + moved.prefix(10).map { "To make \(name) active, if you want to: meridian failover run \($0) --to \(name)" }
   }
 
   /// No region has these messages, so health cannot report them afterwards.

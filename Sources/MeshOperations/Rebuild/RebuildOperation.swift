@@ -66,9 +66,10 @@ package struct RebuildOperation: MeshOperation {
       regions.contains($0.name) && $0.name != target && !left.contains($0.name)
     }
     guard !survivors.isEmpty else { throw MeshError("no other region is left to rebuild \(target) from") }
-    return try await RebuildPlan(of: members.client(target), survivors: survivors, spec, absent: absent) {
-      try await joining.plan()
-    }
+    var plan: RebuildPlan = try await RebuildPlan(
+      of: members.client(target), survivors: survivors, spec, absent: absent, links: { try await joining.plan() })
+    try await plan.compareSurvivors(with: policies)
+    return plan
   }
 
   /// A namespace that fails does not stop the others, but keeps the region closed.
@@ -78,10 +79,19 @@ package struct RebuildOperation: MeshOperation {
     var errors: [String] = []
     for namespace in plan.namespaces {
       do {
-        if let request = namespace.refill { try await refill(request, isNew: namespace.isNew, regions, progress) }
+        if let request = namespace.refill {
+          try await refill(request, isNew: namespace.isNew, plan.survivors, regions, progress)
+        }
         // Voting regions replicate in all directions, whatever an old file says.
         try await apply(
-          .afterMessages(narrows: namespace.isNew && !namespace.hasElections), of: namespace.name, progress)
+          .afterMessages(narrows: namespace.isNew && !namespace.hasElections), of: namespace.name, [], progress)
+        if policies.declared(namespace.name) != nil {
+          try await apply(.beforeOpening(isNew: namespace.isNew), of: namespace.name, plan.survivors, progress)
+          let copy: RegionSnapshot = try await read(namespace.name, in: members.client(target))
+          for line in try policies.differences(of: namespace.name, in: copy) {
+            progress(.setup(.note("the file asks for a change that is left to `mesh apply`: \(line)")))
+          }
+        }
         // Without a vote, even an open region is not elected, and health reports that.
         if namespace.hasElections, !plan.hasNewAuthority {
           try await restoreVote(on: namespace.name, regions, progress)
@@ -116,7 +126,8 @@ package struct RebuildOperation: MeshOperation {
   }
 
   private func refill(
-    _ request: RefillRequest, isNew: Bool, _ regions: RegionSet, _ progress: @escaping @Sendable (Progress) -> Void
+    _ request: RefillRequest, isNew: Bool, _ survivors: [RegionClient], _ regions: RegionSet,
+    _ progress: @escaping @Sendable (Progress) -> Void
   ) async throws {
     var request: RefillRequest = request
     (request.bytesPerSecond, request.options.allowsLoss) = (bytesPerSecond, allowsLoss)
@@ -129,7 +140,7 @@ package struct RebuildOperation: MeshOperation {
     let proposal: RefillRequest.Proposal = try await operation.plan()
     for finding in proposal.findings { progress(.setup(.note(finding.text))) }
     try await proposal.setup.apply()
-    try await apply(.beforeMessages(isNew: isNew), of: request.namespace, progress)
+    try await apply(.beforeMessages(isNew: isNew), of: request.namespace, survivors, progress)
     let result: (notes: [String], missing: [String]) = try await operation.restore(proposal) { progress(.refill($0)) }
     for note in result.notes { progress(.setup(.note(note))) }
     guard result.missing.isEmpty else { throw MeshError(lines: result.missing) }
@@ -138,12 +149,19 @@ package struct RebuildOperation: MeshOperation {
     progress(.setup(.applied("\(target): refilled and compared \(topics) of \(request.namespace)")))
   }
 
-  private func apply(_ stage: RegionalPolicies.Stage, of name: NamespaceName, _ progress: (Progress) -> Void)
-    async throws
-  {
-    let snapshot: RegionSnapshot = try await RegionSnapshot(
-      reading: members.client(target), detailed: nil, evenIfClosed: true, only: name)
-    let plan: ApplyPlan = try policies.plan(stage, of: name, in: snapshot)
+  private func read(_ name: NamespaceName, in region: RegionClient) async throws -> RegionSnapshot {
+    try await RegionSnapshot(reading: region, detailed: nil, evenIfClosed: true, only: name)
+  }
+
+  private func apply(
+    _ stage: RegionalPolicies.Stage, of name: NamespaceName, _ survivors: [RegionClient], _ progress: (Progress) -> Void
+  ) async throws {
+    let snapshot: RegionSnapshot = try await read(name, in: members.client(target))
+    var others: [RegionSnapshot] = []
+    for survivor in survivors where stage.isNew && spec.tenants[name.tenant] != nil {
+      others.append(try await read(name, in: survivor))
+    }
+    let plan: ApplyPlan = try policies.plan(stage, of: name, in: snapshot, survivors: others)
     var run: ApplyRun = ApplyRun(plan, in: members, allowsLoss: false, backlogTimeout: .zero)
     let errors: [String] =
       await run.finish { progress(.setup($0)) } + plan.findings.filter { $0.severity == .critical }.flatMap(\.lines)

@@ -67,9 +67,28 @@ package struct RebuildPlan: OperationPlan {
       (request.lost, request.omitted) = (absent.lost.filter(others.contains), absent.omitted.filter(others.contains))
       request.omitted += Set(known.flatMap(\.pulsarClusters)).subtracting(request.omitted).sorted()
       var planned: Namespace = try await namespace(request, known, closure)
-      planned.overrides = declared[name]?.copy(in: region.name)?.overrides.sorted() ?? []
+      let overrides: [String] = declared[name]?.copy(in: region.name)?.overrides ?? []
+      planned.overrides = overrides.sorted().map { NamespaceSetting($0).label(in: name) }
       namespaces.append(planned)
     }
+  }
+
+  /// Says where the file is out of date, because the region then does not get the file's value.
+  mutating func compareSurvivors(with policies: RegionalPolicies) async throws {
+    let names: [NamespaceName] = namespaces.filter { $0.isNew && policies.declared($0.name) != nil }.map(\.name)
+    var lines: [String] = []
+    for survivor in survivors where !names.isEmpty {
+      let snapshot: RegionSnapshot = try await RegionSnapshot(
+        reading: survivor, detailed: Set(names), evenIfClosed: true)
+      for name in names { lines += try policies.differences(of: name, in: snapshot) }
+    }
+    guard !lines.isEmpty else { return }
+    findings.append(
+      Finding(
+        .operation, .warning,
+        "the other regions differ from the file, and \(region.name) follows them, apart from its overrides and regional settings",
+        items: lines.distinctNames,
+        remedy: "The rebuild does not make these changes. If the file is right, apply it afterwards."))
   }
 
   private mutating func compareAuthorities() async throws {

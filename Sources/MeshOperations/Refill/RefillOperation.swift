@@ -64,7 +64,13 @@ package struct RefillOperation: MeshOperation {
   /// No other region knows which of them the target had.
   private func regionalPolicies(after proposal: RefillRequest.Proposal) -> [String] {
     guard request.topic == nil, !proposal.plan.replaces else { return [] }
-    return [
+    var notes: [String] = []
+    if let source = proposal.setup.unsyncedSource {
+      notes.append(
+        "\(request.namespace) does not sync its policies, so \(proposal.plan.order.region) now has the policies and grants of "
+          + "\(source), even those meant only for \(source). Check them, or run `meridian mesh apply` with --prune")
+    }
+    return notes + [
       "A refill does not copy backup and protection. If \(proposal.plan.order.region) has lost them, set them again with "
         + "`meridian backup enable` and `meridian namespaces protect`, or with `meridian mesh apply`"
     ]

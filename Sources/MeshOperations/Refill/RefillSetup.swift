@@ -13,6 +13,8 @@ package struct RefillSetup: Sendable {
   /// The CAs that `linkChanges` make a region trust.
   package private(set) var authorities: [String] = []
   package private(set) var warnings: [String] = []
+  /// The source whose values a new namespace gets, if policy sync does not make them the same in every region.
+  private(set) var unsyncedSource: String?
 
   private let namespace: NamespaceName
   private let target: RegionClient
@@ -158,6 +160,8 @@ package struct RefillSetup: Sendable {
       try add(
         "policy sync with \(synced.joined(separator: ", "))", "PUT", AdminPath.sync(namespace),
         PolicySyncRequest(regions: synced))
+    } else {
+      unsyncedSource = source.name
     }
   }
 
