@@ -61,12 +61,13 @@ extension Subscription {
   private func finishReset(to position: Position, wanted: Position, ackSet: [Int64]?) async throws {
     do {
       await eventLoop.perform {
+        let before: Position = self.cursor.markDelete
         self.cursor.rewind(to: position)
         self.cursor.undoTruncation()
         self.forgetIntents()
         self.forgetDroppedChunks()
         CompactedStart.set(CompactedStart.position(for: .at(wanted), in: self.log), of: self.cursor)
-        self.replica?.wasReset(nowMs: self.wallClockMs())
+        self.replica?.wasReset(nowMs: self.wallClockMs(), markDeleteBefore: before)
       }
       try await cursor.flush()
       try await eventLoop.submit {
@@ -109,7 +110,7 @@ extension Subscription {
       self.chunkWatch.moved(nowMs: self.wallClockMs())
       CompactedStart.set(nil, of: self.cursor)
       if self.activeCompacted != nil { self.rewind() }
-      self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
+      self.replica?.skipped(markDeleteBefore: before)
       self.cursorAdvanced(from: before)
     }.get()
     try await flushCursor()
@@ -248,7 +249,7 @@ extension Subscription {
       let before = self.cursor.markDelete
       self.cursor.acknowledgeCumulative(position)
       self.chunkWatch.moved(nowMs: self.wallClockMs())
-      self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
+      self.replica?.skipped(markDeleteBefore: before)
       self.cursorAdvanced(from: before)
     }.get()
     try await flushCursor()

@@ -56,8 +56,8 @@ struct ReplicaRecord: Hashable, Sendable {
   }
 
   /// The record after a seek in this region.
-  /// - Parameter isEarliest: whether the seek went as far back as this region's log allows. It must not move a region forward
-  ///     that still has older messages to deliver.
+  /// - Parameter isEarliest: whether the seek must not move a region forward that still has older messages to deliver, as when
+  ///     it went as far back as this region's log allows.
   func reset(to anchor: Position, isEarliest: Bool, local: OriginKey, nowMs: Int64, failoverEpoch: Int? = nil)
     -> ReplicaRecord
   {
@@ -67,6 +67,16 @@ struct ReplicaRecord: Hashable, Sendable {
     let hasGaps = acknowledged.entries.values.contains { $0.spans.count > 1 }
     if isEarliest, hasPassedUnacknowledged || startedLate || hasGaps { next.startLimit = start ?? [:] }
     return next
+  }
+
+  /// Moves the anchor forward within the generation. The messages that it passes are excluded, and never reported as acknowledged.
+  mutating func exclude(through last: Position) {
+    if start == nil { startLimit = startLimit ?? [:] }
+    (anchor, translated, lastLocal) = (last, last, last)
+    excluded = nil
+    expired = SpanSet()
+    hasPassedUnacknowledged = true
+    if viewStage == .reading { viewStage = .passed }
   }
 
   /// This record with what outlasts the generation of `old`.

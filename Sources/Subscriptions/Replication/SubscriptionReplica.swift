@@ -89,6 +89,18 @@ package final class SubscriptionReplica: @unchecked Sendable {
     reporter.changed()
   }
 
+  /// An operator has skipped messages.
+  func skipped(markDeleteBefore: Position) {
+    guard reporter.hasRegions else { return excludePassed() }
+    acknowledged(markDeleteBefore: markDeleteBefore, isCumulative: true)
+  }
+
+  /// Keeps a move of the cursor from the regions that the subscription is replicated to later. They report that this copy would skip.
+  private func excludePassed() {
+    record.exclude(through: cursor.markDelete)
+    replace(record)
+  }
+
   func acknowledgedCumulatively(_ position: Position, by consumer: SubscriptionConsumer) {
     idFloor.acknowledged(position, by: consumer.options)
   }
@@ -147,8 +159,11 @@ package final class SubscriptionReplica: @unchecked Sendable {
   }
 
   /// The cursor was just reset. Both changes are saved in one record.
-  func wasReset(nowMs: Int64) {
-    let isEarliest = index.log.position(before: cursor.markDelete.advanced(by: 1)) == nil
+  ///
+  /// A move back always begins a generation, or a region that returns would undo it with its old acknowledgements.
+  func wasReset(nowMs: Int64, markDeleteBefore: Position = .latest) {
+    if !reporter.hasRegions, cursor.markDelete >= markDeleteBefore, viewStart == nil { return excludePassed() }
+    let isEarliest = !reporter.hasRegions || index.log.position(before: cursor.markDelete.advanced(by: 1)) == nil
     replace(
       record.reset(
         to: cursor.markDelete, isEarliest: isEarliest, local: index.local, nowMs: nowMs, failoverEpoch: failoverEpoch())

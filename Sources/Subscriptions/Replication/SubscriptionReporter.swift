@@ -73,6 +73,9 @@ package final class SubscriptionReporter: @unchecked Sendable {
     wake()
   }
 
+  /// Whether the subscription is replicated to any region, reachable or not.
+  package var hasRegions: Bool { !peers.isEmpty }
+
   package func setRegions(_ regions: Set<String>) {
     guard regions != Set(peers.keys) else { return }
     peers = peers.filter { regions.contains($0.key) }

@@ -147,7 +147,9 @@ package struct SubscriptionSync: Sendable {
 
   private func recordDeletion(of subscription: Subscription) async throws {
     try await topic.inTask { _ in
-      guard subscription.isReplicated, let generation = subscription.replica?.generation else { return }
+      // Without regions, the tombstone would wait for one that is added later, and delete its subscription.
+      guard let replica = subscription.replica, replica.reporter.hasRegions else { return }
+      let generation: SubscriptionGeneration = replica.generation
       try await requireHost().recordDeletion(
         of: subscription.name, epoch: generation.nextEpoch(nowMs: WallClock.nowMs()), failoverEpoch: failoverEpoch)
     }

@@ -16,6 +16,20 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
   try await GeoPair.with { pair in try await body(Copy(pair.us), Copy(pair.eu)) }
 }
 
+extension SubscriptionCopy {
+  /// Returns when the topic has applied the list.
+  fileprivate func replicate(to regions: [String]) async throws {
+    let clusters: [String] = regions.isEmpty ? [region.name] : regions
+    try await region.policies.updateNamespace(name.namespace) { $0.replicationClusters = clusters }
+    await eventually {
+      try await topic.onLoop { (topic: Topic) -> Bool in
+        let hasRegions: Bool? = topic.subscriptions["s"]?.replica?.reporter.hasRegions
+        return hasRegions != regions.isEmpty
+      }
+    }
+  }
+}
+
 @Suite(.oneCore, .serialized) struct ReplicatedSubscriptionTests {
   @Test(.virtualTime) func holesAndBatchesOfBothOriginsFollowInBothDirections() async throws {
     try await withCopies { us, eu in
@@ -114,6 +128,44 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
       try await us.subscribe(at: .latest)
       try await us.producer.send(1)
       await eventually { try await eu.backlog() == ["us-3"] }
+    }
+  }
+
+  @Test(.virtualTime, arguments: ["delete", "clear", "skip", "reset", "clear and rewind"])
+  func whatASeparatedRegionDiscardsStaysInTheOther(action: String) async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(3)
+      await eventually { try await eu.backlog().count == 3 }
+      for copy in [us, eu] { try await copy.replicate(to: []) }
+      switch action {
+      case "delete": try await eu.topic.subscriptions.delete("s", force: false)
+      case "skip": try await eu.subscription.skip(2)
+      case "reset": try await eu.subscription.seek(to: .latest)
+      default: try await eu.subscription.skipAll()
+      }
+      if action == "clear and rewind" { try await eu.subscription.seek(to: eu.position("us-2")) }
+      for copy in [us, eu] { try await copy.replicate(to: ["us", "eu"]) }
+      if action == "delete" { await eventually { try await eu.backlog().count == 3 } }
+      for copy in [eu, us] { try await copy.flush() }
+      #expect(try await us.backlog() == ["us-0", "us-1", "us-2"])
+      await eventually { try await us.stats()?.wouldSkip == (action != "delete") }
+    }
+  }
+
+  @Test(.virtualTime) func aRegionThatReturnsDoesNotUndoARewind() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(3)
+      await eu.wait(entries: 3)
+      try await us.acknowledge(["us-0", "us-1"])
+      try await us.flush()
+      for copy in [us, eu] { try await copy.replicate(to: []) }
+      try await us.subscription.seek(to: us.position("us-1"))
+      for copy in [us, eu] { try await copy.replicate(to: ["us", "eu"]) }
+      await eventually { try await eu.backlog() == ["us-1", "us-2"] }
+      try await eu.flush()
+      #expect(try await us.backlog() == ["us-1", "us-2"])
     }
   }
 
