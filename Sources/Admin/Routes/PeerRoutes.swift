@@ -95,19 +95,22 @@ struct PeerRoutes {
       let namespace = try request.namespace
       _ = try await policies.policies(for: namespace)
       return try .json(
-        policies.topicPolicyEntries(in: namespace).map {
-          TopicPolicyEntry(topic: $0.topic, local: $0.local.hidingSecrets, global: $0.global.hidingSecrets)
+        policies.topicPolicyEntries(in: namespace).map { (entry: TopicPolicyEntry) -> TopicPolicyEntry in
+          var shown: TopicPolicyEntry = entry
+          (shown.local, shown.global) = (entry.local.hidingSecrets, entry.global.hidingSecrets)
+          return shown
         })
     }
+    routes.put(path, needs: .operate) { request in
+      for (topic, entry) in try Self.topicPolicies(in: request) {
+        try await policies.replaceGlobalPolicies(of: topic, with: entry.global)
+      }
+      return .noContent
+    }
     routes.post(path, needs: .operate) { request in
-      let namespace = try request.namespace
       let isGlobal: Bool = try request.flag("global", default: false)
-      let entries = try request.json([TopicPolicyEntry].self, "list of topic policies").map { entry in
-        let topic = try TopicName(entry.topic).requiringWhole()
-        guard topic.namespace == namespace else {
-          throw PolicyError(.badRequest, "Topic \(entry.topic.shown) is not in namespace \(namespace)")
-        }
-        return (topic, isGlobal ? entry.global : entry.local.withoutRegional)
+      let entries: [(TopicName, TopicPolicies)] = try Self.topicPolicies(in: request).map { topic, entry in
+        (topic, isGlobal ? entry.global : entry.local.withoutRegional)
       }
       if isGlobal {
         // The lowest stamp, so that whatever a link brings replaces the copy.
@@ -119,6 +122,17 @@ struct PeerRoutes {
       }
       for (topic, copy) in entries { try await policies.updateTopicPolicies(topic) { $0 = $0.merged(over: copy) } }
       return .noContent
+    }
+  }
+
+  private static func topicPolicies(in request: AdminRequest) throws -> [(TopicName, TopicPolicyEntry)] {
+    let namespace = try request.namespace
+    return try request.json([TopicPolicyEntry].self, "list of topic policies").map { entry in
+      let topic = try TopicName(entry.topic).requiringWhole()
+      guard topic.namespace == namespace else {
+        throw PolicyError(.badRequest, "Topic \(entry.topic.shown) is not in namespace \(namespace)")
+      }
+      return (topic, entry)
     }
   }
 }

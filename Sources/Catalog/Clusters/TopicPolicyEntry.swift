@@ -5,6 +5,8 @@ package struct TopicPolicyEntry: Codable, Hashable, Sendable {
   package var topic: String
   @Defaulted package var local: TopicPolicies = TopicPolicies()
   @Defaulted package var global: TopicPolicies = TopicPolicies()
+  /// Set if the topic had global policies. Their removal reaches other regions as a change does.
+  package var isGlobalRemoved: Bool?
 
   package init(topic: String, local: TopicPolicies, global: TopicPolicies = TopicPolicies()) {
     self.topic = topic
@@ -29,6 +31,17 @@ extension PolicyStore {
   /// The topics of a namespace that have policies of their own, in order.
   package func topicPolicyEntries(in namespace: NamespaceName) -> [TopicPolicyEntry] {
     allTopicPolicies().filter { $0.key.namespace == namespace }.sorted { $0.key < $1.key }
-      .map { TopicPolicyEntry(topic: $0.key.description, local: $0.value.local, global: $0.value.global) }
+      .map { (topic: TopicName, record: TopicPolicyRecord) -> TopicPolicyEntry in
+        var entry: TopicPolicyEntry = TopicPolicyEntry(topic: "\(topic)", local: record.local, global: record.global)
+        if record.global.isEmpty, record.globalStamp != nil { entry.isGlobalRemoved = true }
+        return entry
+      }
+  }
+
+  /// Replaces the global policies of a topic that cross a link, as a change that was made in this region.
+  package func replaceGlobalPolicies(of topic: TopicName, with new: TopicPolicies) async throws {
+    try await updateTopicPolicies(topic, isGlobal: true) { (present: inout TopicPolicies) in
+      present = new.splitByArrival.allowed.merged(over: present.splitByArrival.refused)
+    }
   }
 }

@@ -48,6 +48,31 @@ struct SettingsDiff {
           remedy: "Add `retentionTime` to the namespace.")
       }
     }
+    if plan.purpose != .rebuild { try requireSameGlobalPolicies(&plan) }
+  }
+
+  /// Regions that begin to replicate would take the later of two sets of global topic policies.
+  private func requireSameGlobalPolicies(_ plan: inout ApplyPlan) throws {
+    var entries: [String: [TopicPolicyEntry]] = [:]
+    for (_, region) in view.copies { entries[region.name] = region.namespaces[name]?.topics }
+    let added: [String] = view.copies.filter { entries[$0.region.name] != nil }.flatMap {
+      view.missingDestinations($0.copy, in: $0.region)
+    }
+    guard added.contains(where: { entries[$0] != nil }) else { return }
+    var undecided: [String] = []
+    for conflict in try GlobalPolicyComparison(entries).conflicts {
+      let setting: NamespaceSetting = NamespaceSetting(conflict.key, ofTopic: conflict.topic ?? "", isGlobal: true)
+      var outcomes: Set<JSONValue> = []
+      for copy in view.wanted.copies where entries[copy.region] != nil {
+        outcomes.insert(outcome(of: setting, in: copy, prunes: plan.prunes))
+      }
+      if outcomes.count > 1 { undecided.append(setting.label(in: name)) }
+    }
+    guard !undecided.isEmpty else { return }
+    plan.report(
+      .critical, "the regions of \(name) have different global topic policies that replication would merge",
+      items: undecided,
+      remedy: "Set them in the file, or choose one region's: meridian replication enable \(name) --from REGION")
   }
 
   private func compare(
@@ -218,7 +243,10 @@ struct SettingsDiff {
       }
       let stored: Set<JSONValue> = Set(open).subtracting([.null])
       let isPruned: Bool = prunes && view.wanted.copies.allSatisfy { $0.manages(setting) } && !holdsData(setting)
-      let discards: Bool = stored.contains { setting.expiresSooner($0, than: nil) }
+      // A region that was synced before has lost the key, or missed it, while it was separated.
+      let isDisputed: Bool = reports.contains { $0.report.hasHistory && difference.values[$0.region] == JSONValue.null }
+      let canLoseData: Bool = isDisputed && setting.policy?.facts.canLoseData == true
+      let discards: Bool = stored.contains { canLoseData || setting.expiresSooner($0, than: nil) }
       return stored.count > 1 || discards && !isPruned && open.contains(.null)
     }
     guard !undecided.isEmpty else { return }

@@ -29,6 +29,10 @@ package struct JoinOperation: MeshOperation {
     try RegionClient.requireDistinct(regions)
     var plan: JoinPlan = try await joiner.plan(listener: listener, linkURLs: linkURLs, admitsWitnesses: true)
     let storing: [RegionClient] = regions.filter { !plan.witnesses.contains($0.name) }
+    for namespace in namespaces
+    where plan.namespaceChanges.contains(where: { $0.path == AdminPath.namespace(namespace, "replication") }) {
+      try await Self.requireSameGlobalPolicies(of: namespace, in: storing)
+    }
     plan.add(trustChanges: try await RetiredCredentials.removals(among: storing))
     if !plan.namespaceChanges.isEmpty {
       plan.warnings = try await KeyOrderWarning.findings(joining: storing, in: namespaces)
@@ -50,6 +54,19 @@ package struct JoinOperation: MeshOperation {
     progress(.awaitingLinks)
     try require(await storing.awaitLinks(), "The changes were kept.")
     return await storing.retentionNotices().map(\.description)
+  }
+
+  private static func requireSameGlobalPolicies(of namespace: NamespaceName, in regions: [RegionClient]) async throws {
+    let conflicts: [PolicyComparison.Difference] = try await GlobalPolicyComparison.read(namespace, in: regions)
+      .conflicts
+    guard !conflicts.isEmpty else { return }
+    let names: String = regions.map(\.name).joined(separator: ",")
+    let title: String = "the regions have different global topic policies for \(namespace)"
+    let remedy: String = """
+      Nothing was changed. Make them equal with `meridian topics ... --global`, or choose one region's policies: \
+      meridian replication enable \(namespace) --regions \(names) --from REGION
+      """
+    throw MeshError(lines: [title] + conflicts.lines(TableLayout()) + [remedy])
   }
 
   private func require(_ faults: [String], _ state: String) throws(MeshError) {

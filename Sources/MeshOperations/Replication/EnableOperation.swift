@@ -85,8 +85,13 @@ package struct EnableOperation: MeshOperation {
     }
     for region in regions where subscriptions { try await region.requireReplicatedSubscriptions() }
     try await startAt?.requireEffect(in: regions, reports)
+    let global: GlobalPolicyComparison = try await GlobalPolicyComparison.read(
+      namespace, in: regions.filter { !unsynced.contains($0.name) })
+    let compared: [(region: String, report: PolicySyncReport)] = reports.map {
+      (region: $0.region, report: global.added(to: $0.report, of: $0.region))
+    }
     let comparison = PolicyComparison(
-      reports, ignoring: retention == nil ? nil : Self.retentionKey, subscriptions ? Self.subscriptionsKey : nil,
+      compared, ignoring: retention == nil ? nil : Self.retentionKey, subscriptions ? Self.subscriptionsKey : nil,
       startAt?.positionKey, startAt?.timeKey)
     guard chosen != nil || comparison.conflicts.isEmpty else {
       let remedy: String = "Nothing was changed. Add --from REGION to give all regions the values of that region."
@@ -116,6 +121,8 @@ package struct EnableOperation: MeshOperation {
     // A destination gets its retention before the first message is sent to it.
     let startsSending = { (change: RegionChange) in change.path == AdminPath.namespace(namespace, "replication") }
     var changes = join.changes.filter { !startsSending($0) } + sync + join.changes.filter(startsSending)
+    // They go first, because the link carries global policies as soon as it is admitted.
+    if let source { changes.insert(contentsOf: try global.changes(copying: source, in: namespace), at: 0) }
     if sharesCredentials {
       let sharing: SharingPlan = try await SharingPlan(
         enabling: namespace, reading: regions, forgetsLost: forgetsLostKeys)

@@ -1,5 +1,6 @@
 import AdminAPI
 import Bytes
+import Catalog
 import JSONCoding
 import TestSupport
 import Testing
@@ -21,6 +22,27 @@ struct PolicyComparisonTests {
     let comparison = PolicyComparison([("eu", report([:])), ("us", report(["messageTTL": .integer(5)]))])
     #expect(comparison.conflicts.isEmpty && comparison.naturalSource == "us")
     #expect(comparison.differences.map(\.values) == [["eu": .null, "us": .integer(5)]])
+  }
+
+  @Test("Global topic policies are compared, and the source's replace them")
+  func global() throws {
+    let blank = TopicPolicyEntry(topic: "persistent://a/b/c", local: TopicPolicies())
+    var (expiring, removed) = (blank, blank)
+    expiring.global.messageTTLInSeconds = 5
+    removed.isGlobalRemoved = true
+    let namespace = try NamespaceName("a/b")
+    let policies = try GlobalPolicyComparison(["us": [], "eu": [expiring], "ap": [removed]])
+    #expect(policies.conflicts.map(\.key) == ["messageTTL"])
+    let comparison = PolicyComparison([
+      ("us", policies.added(to: report([:], hasHistory: true), of: "us")),
+      ("eu", policies.added(to: report([:], hasHistory: true), of: "eu")),
+    ])
+    #expect(comparison.conflicts.map(\.key) == ["global messageTTL"])
+    let changes = try policies.changes(copying: "us", in: namespace)
+    #expect(changes.map(\.region) == ["eu"])
+    let sent = try PolicyJSON.decode([TopicPolicyEntry].self, from: changes.first?.body ?? [], what: "body")
+    #expect(sent == [blank])
+    #expect(try policies.changes(copying: "eu", in: namespace).map(\.region) == ["ap"])
   }
 
   @Test("A region whose only grant was revoked is not blank")

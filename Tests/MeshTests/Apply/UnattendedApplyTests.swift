@@ -125,6 +125,16 @@ import Testing
     #expect(try await mesh.plan(file("")).unmanaged == [])
   }
 
+  @Test func aSeparatedRegionsGlobalPolicyMustBeDecided() async throws {
+    try await mesh.apply(file("sendTo: []"))
+    let topic = try TopicName("persistent://a/b/t")
+    var entry = TopicPolicyEntry(topic: "\(topic)", local: TopicPolicies())
+    entry.global.messageTTLInSeconds = 5
+    mesh.eu.state.topics[topic] = entry
+    #expect(try await mesh.plan(file("")).hasProblems)
+    #expect(try await mesh.plan(file("globalTopicPolicies: { t: { messageTTL: 1h } }")).hasProblems == false)
+  }
+
   @Test func pruningKeepsATopicsExceptionFromExpiry() async throws {
     try await mesh.apply(file("policies: { messageTTL: 1h }, topicPolicies: { t: { messageTTL: 0 } }"))
     let plan = try await mesh.plan(file("policies: { messageTTL: 1h }, topicPolicies: {}"))
