@@ -241,8 +241,8 @@ package struct RefillPlan: Sendable {
     }
     for source in Set(topics.flatMap(\.sources.keys)).sorted() {
       warn(
-        "The messages from \(source) are not restored, because \(source) does not replicate to \(target). To get them, "
-          + "run `meridian replication enable` with both regions afterwards. This affects"
+        "The messages from \(source) are not restored, because \(source) does not replicate to \(target). If that is "
+          + "not intended, run `meridian replication enable` with both regions afterwards. This affects"
       ) { topic in
         guard let copy = topic.sources[source] else { return false }
         return copy.localMessages > 0 && !copy.excludesTarget && !copy.destinations.contains(target)
