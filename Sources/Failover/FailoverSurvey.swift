@@ -68,6 +68,15 @@ package struct FailoverSurvey: Sendable {
   /// The active region according to the voters; nil unless only they can change it.
   package var electedRegion: String? { auto.flatMap { $0.needsLease ? $0.activeRegion : nil } }
 
+  /// Whether the active region may have given receipts without its replication quorum in this epoch.
+  /// - Parameter isOverruled: whether the command has just turned elections off.
+  package func mayHaveContinuedAlone(isOverruled: Bool = false) -> Bool {
+    // A vote that is turned off stays until it is deleted, and says nothing about later epochs.
+    states.values.compactMap(\.auto).contains {
+      $0.policy.continuesAlone && ($0.needsLease || $0.isDisabled && (isOverruled || $0.home.epoch >= home.epoch))
+    }
+  }
+
   /// The region that the voters are moving the namespace to. Such a move cannot be cancelled.
   package var electedTarget: String? {
     guard let auto, auto.needsLease else { return nil }

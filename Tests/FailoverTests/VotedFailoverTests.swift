@@ -16,6 +16,7 @@ import Testing
     var down: Set<String> = []
     var stuck: String?
     var orders: [String] = []
+    var isCollected = false
 
     mutating func electEU(isDrained: Bool) {
       mandate.home = mandate.home.activating(
@@ -52,7 +53,8 @@ import Testing
     func discardHeld(of: NamespaceName) throws -> FailoverState { try store(NamespaceHome()) }
     func settle(_ home: NamespaceHome, of: NamespaceName) throws -> FailoverState { try store(home) }
     func decide(_ decision: FailoverDecision, of: NamespaceName) throws -> FailoverState {
-      try store(decision.home, asksVoters: decision.asksVoters == true)
+      if decision.isCollected == true { world.withLockedValue { $0.isCollected = true } }
+      return try store(decision.home, asksVoters: decision.asksVoters == true)
     }
 
     func obey(_ order: AutoFailoverOrder, in: NamespaceName) -> AutoFailoverAnswer {
@@ -130,6 +132,14 @@ import Testing
     let error = await #expect(throws: FailoverError.self) { try await force() }
     #expect(error?.description.contains("--allow-loss") == true)
     #expect(try await force(acceptsLoss: true).region == "eu")
+  }
+
+  @Test(arguments: [false, true]) func aQuorumProvesNothingIfTheLostRegionMayContinueAlone(mayContinue: Bool)
+    async throws
+  {
+    world.withLockedValue { ($0.down, $0.mandate.policy.continuesAlone) = (["us"], mayContinue) }
+    #expect(try await force(overrules: true).region == "eu")
+    #expect(world.withLockedValue { $0.isCollected } == !mayContinue)
   }
 
   @Test func withoutAMajorityElectionsAreTurnedOffFirst() async throws {

@@ -283,6 +283,14 @@ def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, conn
         assert connect(eu).visible(topic) == [b"whole", b"plain"]
     assert json.loads(sites.run("verify", ORDERS, "--json", code=2))["verdict"] == "explained"
 
+    # The printed remedy makes shared message IDs possible again.
+    share = ["failover", "run", ORDERS, "--to=eu", "--message-ids=shared", "--yes"]
+    assert "replication refill TOPIC --region REGION --replace" in sites.run(*share, code=1)
+    for topic in (debits, credits):
+        cli(sites, f"replication refill {topic} --region=us --replace --yes")
+    verify(ORDERS, **sites.environment)
+    sites.run(*share)
+
 
 def test_running_transactions_yield_each_input_once_through_failovers(sites):
     def is_in_force(site, topic):

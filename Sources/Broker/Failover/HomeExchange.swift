@@ -169,7 +169,8 @@ final class HomeExchange: Sendable {
     if state.withLockedValue({ event(&$0.start) }) { changes.signal() }
   }
 
-  /// Returns the version of the first page, so that a change between two pages is fetched next time.
+  /// Returns the version of the first page, so that a change between two pages is fetched next time. Returns 0 if
+  /// the vote has refused a record, so that it is fetched again.
   /// - Parameter inquiring: the namespaces whose vote may have been lost; nil for all.
   private func fetch(
     from region: String, known: UInt64?, inquiring: Set<NamespaceName>?, _ messenger: any LinkMessenger,
@@ -180,7 +181,7 @@ final class HomeExchange: Sendable {
     var request = LinkHomes()
     request.knownVersion = known ?? 0
     var reply = try await messenger.request(request, to: region)
-    let version = reply.version
+    var version: UInt64 = reply.version
     while true {
       for message in reply.homes {
         do {
@@ -191,7 +192,7 @@ final class HomeExchange: Sendable {
           }
           guard home > broker.resolver.home(of: namespace), broker.resolver.destinations(of: namespace).contains(region)
           else { continue }
-          try await learn(home, of: namespace, from: region, broker)
+          if try await !learn(home, of: namespace, from: region, broker) { version = 0 }
         } catch let error as PolicyError where error.kind != .internalError {
           broker.context.logger.warning(
             "rejected a failover record", metadata: ["region": region, "reason": "\(error)"])
@@ -231,8 +232,10 @@ final class HomeExchange: Sendable {
     }
   }
 
+  /// Returns false if the vote does not allow the record.
+  @discardableResult
   private func learn(_ home: NamespaceHome, of namespace: NamespaceName, from region: String, _ broker: Broker)
-    async throws
+    async throws -> Bool
   {
     try home.validate()
     let present: NamespaceHome = broker.resolver.home(of: namespace)
@@ -240,13 +243,17 @@ final class HomeExchange: Sendable {
       HomeRules(of: namespace, in: broker.policies.localCluster, vote: vote)
         .refusal(of: home, over: present, asksVoters: true) != nil
     {
-      // Usually the record has only overtaken its mandate, which brings it again.
-      return broker.mandateFollower.noteRefused(home, of: namespace)
+      // Usually the record has only overtaken its mandate. One that turns elections off does not bring it again.
+      broker.mandateFollower.noteRefused(home, of: namespace)
+      return false
     }
-    guard let next = present.learning(home, in: broker.policies.localCluster, nowMs: WallClock.nowMs()) else { return }
+    guard let next = present.learning(home, in: broker.policies.localCluster, nowMs: WallClock.nowMs()) else {
+      return true
+    }
     try await broker.failover.store(
       next, of: namespace, basedOn: next == home ? nil : present, learnedFrom: region, isCopy: next == home,
       asksVoters: true)
+    return true
   }
 
   // MARK: Answering

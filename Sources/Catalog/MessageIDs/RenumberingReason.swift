@@ -66,7 +66,9 @@ package struct RenumberingReason: Codable, Hashable, Sendable, Error {
     case .fewEpochs: return "Run `meridian failover reset-epochs \(namespace)`, and then \(start)"
     case .unsupported: return "When all brokers and voters have this release of Meridian, run \(start)"
     case .differentMessages:
-      return "When all regions have the same messages (see `meridian verify \(namespace)`), run \(start)"
+      return "When all regions have the same messages (see `meridian verify \(namespace)`), run \(start) "
+        + "If void transactions explain the difference, first replace the copy of the region that still shows them: "
+        + "`meridian replication refill TOPIC --region REGION --replace`."
     case .unreplicatedSubscription:
       return "Replicate all subscriptions "
         + "(`meridian replication enable \(namespace) --regions REGIONS --subscriptions`), and run \(start)"

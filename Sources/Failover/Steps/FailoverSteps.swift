@@ -211,7 +211,11 @@ struct FailoverSteps: Sendable {
       }
       home = SeriesRules(base, choice: options.messageIDs).applying(ids, to: home)
       activation = FailoverDecision(home, basedOn: base)
-      if collection.isExhaustive, course.steps.contains(.drain), !lost.isEmpty { activation.isCollected = true }
+      if collection.isExhaustive, course.steps.contains(.drain), !lost.isEmpty,
+        !course.survey.mayHaveContinuedAlone(isOverruled: options.overrules)
+      {
+        activation.isCollected = true
+      }
       return .decide(activation, in: course.target)
     case .voted(let plan):
       let slow: Set<String> = undrained[.moveSubscriptions] ?? [plan.holder]

@@ -33,7 +33,8 @@ struct FailoverChecks {
     let available: Int = destinations.count {
       known.survey.unreachable[$0] == nil && outage(from: target, to: $0) == nil
     }
-    checkTarget(known.facts, known.policies, available: available + 1, elections: known.survey.auto?.policy)
+    let elections: ElectionPolicy? = situation.endsElections ? nil : known.survey.auto?.policy
+    checkTarget(known.facts, known.policies, available: available + 1, elections: elections)
     if known.survey.states[target]?.isClosed == true {
       add(
         isForced ? .warning : .critical, .closed, "\(target) is closed to clients until its refill ends",

@@ -59,6 +59,8 @@ package struct Readiness: Sendable {
   package var leavesFailingRegion: Bool = false
   /// Whether an exempted subscription is only a notice, even for an operator.
   package var acceptsExemptions: Bool = false
+  /// Whether the failover turns automatic failover off, and with it the option to continue alone.
+  package var endsElections: Bool = false
 
   package init(_ namespace: NamespaceName, to: String, isForced: Bool = false, in mesh: Mesh = Mesh([])) {
     (self.namespace, self.to, self.isForced, self.mesh) = (namespace, to, isForced, mesh)
@@ -77,7 +79,8 @@ package struct Readiness: Sendable {
       + (stopsAtLoss && !isUnattended ? deletions(unlessAcceptedIn: reported.with(.gap)) : [])
     let transactions: [Finding]? = target.flatMap {
       TransactionCheck(
-        namespace: namespace, target: to, survey: $0.survey, facts: topics, quorum: $0.policies.replicationQuorum
+        namespace: namespace, target: to, survey: $0.survey, facts: topics, quorum: $0.policies.replicationQuorum,
+        distrustsQuorum: (endsElections || $0.survey.electedRegion == nil) && $0.survey.mayHaveContinuedAlone()
       ).findings
     }
     // Nothing here can stop a forced failover, whose clients are already down.

@@ -12,6 +12,8 @@ struct TransactionCheck: Sendable {
   let facts: [String: FailoverFacts]
   /// The target's.
   let quorum: ReplicationQuorum?
+  /// Whether a lost region may have given receipts without the quorum.
+  var distrustsQuorum: Bool = false
 
   /// Nil if no loaded topic has had transactions, and none is known to use several namespaces.
   var findings: [Finding]? {
@@ -81,6 +83,7 @@ struct TransactionCheck: Sendable {
   private func isAdoptable(_ part: Part) -> Bool {
     guard part.kind == .sending else { return false }
     guard !survey.unreachable.isEmpty else { return true }
+    guard !distrustsQuorum else { return false }
     return part.isSynchronous && quorum.map { $0.maxLagMs == 0 && survey.unreachable.count < $0.regions } == true
   }
 

@@ -66,6 +66,10 @@ extension AutoFailoverStatus {
     } else if latest.eligibleStandbys.allSatisfy({ lacksMajority($0, without: active, latest.policy) }) {
       notes.append("No eligible standby reaches the third voter, so the loss of \(active) would cause no failover.")
     }
+    if latest.policy.continuesAlone, !latest.eligibleStandbys.isEmpty, unreachable[active] != nil, unreachable.count > 1
+    {
+      notes.append("\(active) may have continued alone, so the standby may no longer be eligible.")
+    }
     for region in latest.home.heldRegions {
       notes.append("Messages of \(region) are held. Electing \(region) would end the hold.")
     }

@@ -9,6 +9,8 @@ import MeshHealth
 package struct FailoverMesh: Sendable {
   private let answers: RegionAnswers<FailoverRegion>
   let group: any EventLoopGroup
+  /// Leads to the witnesses.
+  let reach: RegionSet
   /// What `meridian lag` would have shown.
   let lag: MeshLag
 
@@ -18,7 +20,7 @@ package struct FailoverMesh: Sendable {
   ///   - timeout: for the first answers only. Later calls load topics and wait for brokers.
   ///   - memory: the answers that `meridian lag` last got on this machine.
   package init(_ set: RegionSet, timeout: Duration, memory: LagCollector.Memory = .init()) async throws {
-    group = set.group
+    (group, reach) = (set.group, set)
     let askedAtMs: Int64 = WallClock.nowMs()
     answers = try await RegionAnswers(set, for: .failover, timeout: timeout) {
       try await FailoverRegion(asking: $0, $1)
@@ -56,12 +58,14 @@ package struct FailoverMesh: Sendable {
     regions.flatMap(\.reports.others).filter { $0.status.region == name }.min { $0.ageMs < $1.ageMs }
   }
 
-  func risk(of namespace: NamespaceName, from source: String, to target: String, facts: FailoverFacts?) -> FailoverRisk
-  {
+  func risk(
+    of namespace: NamespaceName, from source: String, to target: String, facts: FailoverFacts?, trustsQuorum: Bool
+  ) -> FailoverRisk {
     FailoverRisk(
       of: "\(namespace)", from: source, to: target, facts: facts,
       lag: lag.filtered(link: nil, namespace: "\(namespace)"),
-      contact: self[target]?.contacts.first { $0.origin.region == source }, status: lastReport(of: source)?.status)
+      contact: self[target]?.contacts.first { $0.origin.region == source },
+      status: trustsQuorum ? lastReport(of: source)?.status : nil)
   }
 
   /// The region with this cluster name or context name.

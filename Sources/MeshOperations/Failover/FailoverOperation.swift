@@ -59,7 +59,8 @@ package struct FailoverOperation: MeshOperation {
     try await FailoverPlan(
       namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
       application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, messageIDs: messageIDs,
-      sharedAddress: sharedAddress, comparesCopies: comparesCopies, onWait: onPlanWait)
+      sharedAddress: sharedAddress, comparesCopies: comparesCopies, acceptsLoss: acceptsLoss, overrules: overrules,
+      onWait: onPlanWait)
   }
 
   /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.
@@ -120,6 +121,7 @@ package struct FailoverOperation: MeshOperation {
     result.loss = try await plan.loss(after: outcome, in: mesh)
     if !outcome.missedSurvivors.isEmpty { result.missedSurvivors = outcome.missedSurvivors }
     (result.findings, result.clients) = (plan.findings, clients)
+    (result.soleCopy, result.mayFollowElection) = (plan.soleCopy, plan.hasVoters && plan.home.region == plan.to)
     // These would describe the last failover.
     if plan.changesOnlyAddress, messageIDs == nil { (result.messageIDs, result.clients) = (nil, nil) }
     return result

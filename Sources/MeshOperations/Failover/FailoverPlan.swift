@@ -35,6 +35,9 @@ package struct FailoverPlan: Encodable, Sendable {
   package private(set) var unchecked: [PlanCheck] = []
   package let messageIDs: MessageIDReport
   let addressing: SharedAddressPlan
+  /// The finding that a lost region may have continued alone.
+  private(set) var soleCopy: Finding?
+  private(set) var hasVoters: Bool = false
 
   package var hasProblems: Bool { findings.contains { $0.severity == .critical } }
   var hasWarnings: Bool { findings.contains { $0.severity >= .warning } }
@@ -50,7 +53,8 @@ package struct FailoverPlan: Encodable, Sendable {
     _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String],
     application: ClientCredential? = nil, acceptsExemptions: Bool = false, patience: Duration = .seconds(30),
     messageIDs choice: MessageIDChoice? = nil, sharedAddress addressChoice: SharedAddressChoice? = nil,
-    comparesCopies: Bool = false, onWait: (String) -> Void = { _ in }
+    comparesCopies: Bool = false, acceptsLoss: Bool = false, overrules: Bool = false,
+    onWait: (String) -> Void = { _ in }
   ) async throws {
     let first: FailoverSurvey = try await mesh.survey(of: namespace, around: target.name)
     var audits: [PlanCheck] = []
@@ -95,11 +99,22 @@ package struct FailoverPlan: Encodable, Sendable {
         + "regions. Fail over to one of those instead"
     }
     var situation: Readiness = Readiness(namespace, to: to, isForced: isForced, in: Readiness.Mesh(reports))
+    situation.endsElections = isForced && overrules && survey.electedRegion != nil
+    hasVoters = survey.auto != nil
+    if let lost = SoleCopyRisk.suspect(in: survey, target: target.name) {
+      // A witness can know more than the target.
+      let all: [AutoFailoverStatus?] = await AutoFailoverStatus.all(
+        of: [survey], in: mesh, mesh.reach, timeout: .seconds(2))
+      let risk: SoleCopyRisk? = SoleCopyRisk(lost: lost, target: target.name, voters: all[0], overrules: overrules)
+      soleCopy = risk?.finding(in: namespace)
+      if refusal == nil, !acceptsLoss, !overrules { refusal = risk?.refusal }
+    }
+    let trustsQuorum: Bool = soleCopy == nil
     var known: [String: FailoverFacts] = [:]
     let wait: Duration = isForced || refusal != nil ? .zero : patience
     for name in members.sorted() where name != to {
       var facts: FailoverFacts?
-      defer { atRisk.append(mesh.risk(of: namespace, from: name, to: to, facts: facts)) }
+      defer { atRisk.append(mesh.risk(of: namespace, from: name, to: to, facts: facts, trustsQuorum: trustsQuorum)) }
       guard unreachable[name] == nil, let source = mesh[name] else {
         if home.isActive(name) { situation.add(.lastReport(mesh.lastReport(of: name)?.status), of: name) }
         continue
@@ -144,7 +159,8 @@ package struct FailoverPlan: Encodable, Sendable {
     let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection, changing: ids.changingPartitions)
       .findings
     let votes: [Finding] = isForced ? Self.missingMajority(of: state) : Self.missingVotes(in: survey, of: namespace)
-    findings = (votes + situation.findings + checks.flatMap(\.findings) + renumbering + addressing.findings).worstFirst
+    let found: [Finding] = votes + situation.findings + checks.flatMap(\.findings) + renumbering + addressing.findings
+    findings = ([soleCopy].compactMap { $0 } + found).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
   }
 
@@ -233,7 +249,7 @@ package struct FailoverPlan: Encodable, Sendable {
     for name in outcome.home.takeover?.regions ?? [] {
       let fenced = outcome.unconfirmed[name] == nil ? mesh[name] : nil
       let facts = try? await fenced?.facts(of: namespace, to: to)
-      loss.append(mesh.risk(of: namespace, from: name, to: to, facts: facts))
+      loss.append(mesh.risk(of: namespace, from: name, to: to, facts: facts, trustsQuorum: soleCopy == nil))
     }
     return loss
   }

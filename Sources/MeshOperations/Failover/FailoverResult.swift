@@ -24,6 +24,9 @@ package struct FailoverResult: Encodable, Sendable {
   package internal(set) var messageIDs: MessageIDReport?
   var sharedAddress: String?
   var findings: [Finding]?
+  var soleCopy: Finding?
+  /// Whether the record is that of an earlier failover, which the voters may have made.
+  var mayFollowElection: Bool = false
 
   init(_ namespace: NamespaceName, _ outcome: FailoverCoordinator.Outcome) {
     (self.namespace, home, unconfirmed) = (namespace, outcome.home, outcome.unconfirmed)
@@ -44,7 +47,8 @@ package struct FailoverResult: Encodable, Sendable {
       "The failover may have missed \($0): it may have released transactions that \(home.region ?? "the target") voids."
     }
     lines += (loss ?? []).flatMap { $0.lines("Left behind in") }
-    lines += home.takeoverLines(namespace)
+    lines += soleCopy?.lines ?? []
+    lines += home.takeoverLines(namespace, hasVoters: mayFollowElection)
     lines += messageIDs?.resultLines ?? []
     lines += clients?.lines ?? []
     // Producers are still stopped, so this must be the last thing that the operator reads.

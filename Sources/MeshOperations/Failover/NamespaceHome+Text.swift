@@ -14,9 +14,13 @@ extension NamespaceHome {
   package func takeoverLines(_ namespace: NamespaceName, hasVoters: Bool = false) -> [String] {
     guard let takeover else { return [] }
     let regions = takeover.regions.joined(separator: ", ")
-    let kind: String = hasVoters ? "did not wait for \(regions)" : "was forced"
+    let isLossless: Bool = takeover.losslessIn != nil
+    let kind: String = hasVoters || isLossless ? "did not wait for \(regions)" : "was forced"
+    let fate: String =
+      isLossless && takeover.lateMessages == .deliver
+      ? "got no receipt, and are withdrawn where possible" : takeover.lateMessages.fate
     return [
-      "The failover \(kind). Messages that it left in \(regions) \(takeover.lateMessages.fate).",
+      "The failover \(kind). Messages that it left in \(regions) \(fate).",
       "To list them: meridian failover divergence \(namespace)",
     ]
   }

@@ -116,6 +116,16 @@ import Testing
     #expect(outcome(standing, 12_000, home: next, silent: ["eu": 3000]) == "as recorded")
   }
 
+  @Test(arguments: [true, false]) func anOverruledHolderWaitsForTheRecord(arrives: Bool) {
+    var standing = Self.serving()
+    standing.take(Self.vote("eu", term: 1 << 20, mode: .off), at: Self.at(10_000))
+    standing.renew(nil, until: .distantPast, home: Self.home("us"), at: Self.at(10_000))
+    #expect(outcome(standing, 10_000) == "refuse" && standing.terms.needsLease)
+    let (home, ms): (NamespaceHome, Int64) = arrives ? (Self.home("eu", epoch: 2), 11_000) : (Self.home("us"), 30_000)
+    standing.renew(nil, until: .distantPast, home: home, at: Self.at(ms))
+    #expect(outcome(standing, ms, home: home) == "as recorded" && !standing.terms.needsLease)
+  }
+
   @Test(arguments: ["us", "eu"]) func observingGatesNothing(local: String) {
     var standing = LeaseStanding(Self.vote("us", mode: .observing), in: local, at: Self.at(0))
     #expect(outcome(standing, 9000, silent: ["us": 3000]) == "as recorded")

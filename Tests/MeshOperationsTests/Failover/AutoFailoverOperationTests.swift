@@ -69,6 +69,26 @@ import Testing
     home.takeover = .init(regions: ["us"], lateMessages: .hold)
     #expect(home.takeoverLines(.publicDefault)[0].hasPrefix("The failover was forced."))
     #expect(home.takeoverLines(.publicDefault, hasVoters: true)[0].hasPrefix("The failover did not wait for us."))
+    home.takeover = .init(regions: ["us"], lateMessages: .deliver)
+    home.takeover?.losslessIn = "1"
+    let line = home.takeoverLines(.publicDefault)[0]
+    #expect(line.hasPrefix("The failover did not wait for us.") && line.contains("withdrawn"))
+  }
+
+  @Test func onlyAllOtherVotersCanRuleOutThatARegionContinuedAlone() async throws {
+    let all = try await run(enable { $0.continuesAlone = true })
+    var (standby, witness) = (try #require(all.voters["eu"]), try #require(all.voters["w"]))
+    (standby.eligibleStandbys, witness.eligibleStandbys) = (["eu"], ["eu"])
+    (standby.needsLease, witness.needsLease) = (true, true)
+    func risk(_ states: [AutoFailoverState], overrules: Bool = false) -> SoleCopyRisk? {
+      var status = AutoFailoverStatus()
+      for state in states { status.add(.success(state), of: state.voter) }
+      return SoleCopyRisk(lost: "us", target: "eu", voters: status, overrules: overrules)
+    }
+    #expect(risk([standby, witness]) == nil && risk([standby, witness], overrules: true) != nil)
+    #expect(risk([standby]) != nil && risk([standby])?.refusal == nil)
+    (witness.eligibleStandbys, witness.revision) = ([], standby.revision + 1)
+    #expect(risk([standby, witness])?.refusal?.contains("--allow-loss") == true)
   }
 
   @Test func thePlanNeedsThreeVotersAndConsentToLoss() async throws {

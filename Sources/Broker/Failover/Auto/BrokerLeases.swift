@@ -91,10 +91,11 @@ package final class BrokerLeases: Sendable {
     renewalWanted.signal()
   }
 
-  /// - Parameter only: nil for all namespaces that this region holds.
+  /// - Parameter only: nil for all namespaces that this region holds, or whose failover record it awaits.
   private func update(_ only: NamespaceName? = nil) {
     let isChanged: Bool = state.withLockedValue { state in
-      let names: [NamespaceName] = only.map { [$0] } ?? state.standings.compactMap { $1.isHolder ? $0 : nil }
+      let names: [NamespaceName] =
+        only.map { [$0] } ?? state.standings.compactMap { $1.isHolder || $1.awaitsRecord ? $0 : nil }
       return apply(to: names, &state)
     }
     if isChanged { accessChanges.signal() }

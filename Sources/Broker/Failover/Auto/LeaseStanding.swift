@@ -28,6 +28,9 @@ struct LeaseStanding: Sendable {
   private var firstTerm: Term
   private var holderKnownSince: BootTime
   private var waitsUntil: BootTime = .distantPast
+  /// Set while another region has turned elections off, and its failover record may be on the way. The wait is limited,
+  /// because elections can also be turned off without a failover.
+  private var awaitsRecordUntil: BootTime?
   /// Whether clients may be connected.
   private var hasServed: Bool = true
   /// Until when the broker may serve, if it needs a lease.
@@ -40,7 +43,8 @@ struct LeaseStanding: Sendable {
   }
 
   var isHolder: Bool { vote.mandate.holder == local }
-  var needsLease: Bool { vote.mandate.needsLease }
+  var awaitsRecord: Bool { awaitsRecordUntil != nil }
+  var needsLease: Bool { vote.mandate.needsLease || awaitsRecord }
   var terms: NamespaceLease.Terms {
     NamespaceLease.Terms(needsLease: needsLease, permit: permit, promised: vote.promised)
   }
@@ -56,6 +60,11 @@ struct LeaseStanding: Sendable {
     if old.holder != new.holder { holderKnownSince = now }
     if old.holder != new.holder || new.takeover != nil || old.home.epoch != new.home.epoch {
       firstTerm = new.version.term
+    }
+    if new.needsLease || isHolder {
+      awaitsRecordUntil = nil
+    } else if old.needsLease {
+      awaitsRecordUntil = now + Self.electionWait
     }
     if !old.needsLease { hasServed = true }
     if old.version.term != new.version.term || old.takeover != new.takeover || old.needsLease != new.needsLease {
@@ -73,6 +82,9 @@ struct LeaseStanding: Sendable {
   ///   - granted: the elector's permit, even if it has lapsed.
   ///   - home: the record that this broker's topics and sessions follow.
   mutating func renew(_ granted: Permit?, until grantedEnd: BootTime, home: NamespaceHome, at now: BootTime) {
+    if let limit = awaitsRecordUntil, now >= limit || home.access(for: .producer, in: local) != .serve {
+      awaitsRecordUntil = nil
+    }
     guard isHolder else { return }
     let mandate: NamespaceMandate = vote.mandate
     var next: BootTime = .distantPast
