@@ -569,6 +569,7 @@ struct CodedRecord: Message {
 /// Saved with the cursor pulsar.dedup: the deletions that other regions may not know yet.
 struct CodedDeletions: Message {
   var deletions: [CodedReport] = []
+  var local: [CodedReport] = []
   var unknownFields = UnknownFields()
   init() {}
 
@@ -576,6 +577,7 @@ struct CodedDeletions: Message {
     while let tag = try reader.tag() {
       switch tag {
       case 10: try reader.message(&self.deletions)
+      case 18: try reader.message(&self.local)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -584,6 +586,7 @@ struct CodedDeletions: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    for value in self.local.reversed() { writer.message(18, value) }
     for value in self.deletions.reversed() { writer.message(10, value) }
   }
 }

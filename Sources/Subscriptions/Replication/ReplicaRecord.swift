@@ -185,9 +185,11 @@ struct ReplicaRecord: Hashable, Sendable {
 
 extension ReplicaRecord {
   /// What is saved with a cursor that is about to be created. Its first position becomes the anchor.
-  static func initial(_ generation: SubscriptionGeneration, start: OriginVector?) -> CursorReplication {
+  static func initial(_ generation: SubscriptionGeneration, start: OriginVector?, hasPassedUnacknowledged: Bool = false)
+    -> CursorReplication
+  {
     var coded = CodedRecord()
-    coded.generation = generation.coded
+    (coded.generation, coded.hasPassedUnacknowledged) = (generation.coded, hasPassedUnacknowledged)
     if let start { coded.start = MessageSet(through: start).coded }
     return CursorReplication(record: coded.encoded)
   }
@@ -214,11 +216,11 @@ extension ReplicaRecord {
     self.init(
       try SubscriptionGeneration(coded.generation), start: coded.hasStart ? try MessageSet(coded.start).ends : nil,
       anchor: coded.hasAnchor ? coded.anchor.position : markDelete)
+    (hasPassedUnacknowledged, tableTakeover) = (coded.hasPassedUnacknowledged, coded.tableTakeover)
     guard coded.hasAnchor else { return }
     if coded.hasExcluded { resolve(anchor: try MessageSet(coded.excluded).ends) }
     (translated, lastLocal) = (coded.translated.position, coded.lastLocal.position)
     (expired, acknowledged, early) = (try SpanSet(bounds: coded.expired), try MessageSet(coded.acknowledged), [:])
-    (hasPassedUnacknowledged, tableTakeover) = (coded.hasPassedUnacknowledged, coded.tableTakeover)
     viewStage = ViewStage(rawValue: coded.viewStage) ?? .passed
     if coded.hasViewHorizon { viewHorizon = coded.viewHorizon.position }
     if coded.hasStartLimit { startLimit = try MessageSet(coded.startLimit).ends }

@@ -53,6 +53,14 @@ package final class SubscriptionReplica: @unchecked Sendable {
     ReplicaRecord.initial(generation, start: nil)
   }
 
+  /// For a subscription whose predecessor was deleted only here. A replay counts as a reset, or a copy that returns would undo
+  /// it with its old acknowledgements. The start is empty, so that it moves no other copy forward.
+  package static func initial(recreated generation: SubscriptionGeneration, isReplay: Bool) -> CursorReplication {
+    var generation: SubscriptionGeneration = generation
+    generation.isReset = isReplay
+    return ReplicaRecord.initial(generation, start: [:], hasPassedUnacknowledged: true)
+  }
+
   package static func initial(for progress: SubscriptionReport.Progress, in index: OriginIndex) async throws -> (
     InitialPosition, CursorReplication
   ) {

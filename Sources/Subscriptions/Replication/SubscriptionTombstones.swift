@@ -10,11 +10,15 @@ package struct SubscriptionTombstones: Sendable {
   static let maximumBytes: Int = 64 << 10
 
   private var tombstones: NameMap<(epoch: Int64, failoverEpoch: Int?, confirmedBy: Set<String>)> = [:]
+  /// The epochs of deletions that happened without regions. They are never sent, and refuse no report.
+  private var local: NameMap<Int64> = [:]
 
   package init() {}
 
   package init(decoding bytes: [UInt8]) throws {
-    for deletion in try CodedDeletions(serializedBytes: bytes).deletions {
+    let coded = try CodedDeletions(serializedBytes: bytes)
+    for deletion in coded.local { local[deletion.subscription] = min(deletion.deletedEpoch, 1 << 61) }
+    for deletion in coded.deletions {
       let failoverEpoch: Int? = SubscriptionGeneration.decoded(failoverEpoch: deletion.nextFailoverEpoch)
       tombstones[deletion.subscription] = (min(deletion.deletedEpoch, 1 << 61), failoverEpoch, [])
     }
@@ -25,10 +29,25 @@ package struct SubscriptionTombstones: Sendable {
     coded.deletions = oldestFirst.map {
       SubscriptionReport($0.name, .deleted(epoch: $0.epoch, failoverEpoch: failoverEpoch(of: $0.name))).coded
     }
+    coded.local = localOldestFirst.map {
+      SubscriptionReport($0.name, .deleted(epoch: $0.epoch, failoverEpoch: nil)).coded
+    }
     return coded.encoded
   }
 
-  package var isEmpty: Bool { tombstones.isEmpty }
+  package var isEmpty: Bool { tombstones.isEmpty && local.isEmpty }
+
+  package func localDeletion(of name: String) -> Int64? { local[name] }
+
+  /// - Parameter epoch: nil if the subscription exists again.
+  package mutating func setLocalDeletion(of name: String, epoch: Int64?) {
+    local[name] = epoch
+    var size = 0
+    for (name, _) in localOldestFirst.reversed() {
+      size += name.utf8.count + 16
+      if size > Self.maximumBytes { local[name] = nil }
+    }
+  }
 
   /// The epoch of the subscription's deletion.
   package subscript(name: String) -> Int64? { tombstones[name]?.epoch }
@@ -60,6 +79,11 @@ package struct SubscriptionTombstones: Sendable {
     where tombstone.epoch < nowMs - Self.lifetimeMs && tombstone.confirmedBy.isSuperset(of: regions) {
       tombstones[name] = nil
     }
+  }
+
+  private var localOldestFirst: [(name: String, epoch: Int64)] {
+    let all: [(name: String, epoch: Int64)] = local.map { (name: $0.key, epoch: $0.value) }
+    return all.sorted { ($0.epoch, $0.name) < ($1.epoch, $1.name) }
   }
 
   private var oldestFirst: [(name: String, epoch: Int64)] {

@@ -122,6 +122,9 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
 
   /// A subscription whose deletion failed after its tombstone was saved continues in every region.
   func revokeDeletion(of subscription: Subscription) {
+    if subscription.state == .open, tombstones.localDeletion(of: subscription.name) != nil {
+      updateTombstones { $0.setLocalDeletion(of: subscription.name, epoch: nil) }
+    }
     guard subscription.state == .open, let deletion = tombstones[subscription.name], let replica = subscription.replica,
       replica.generation.isDeleted(by: deletion)
     else { return }

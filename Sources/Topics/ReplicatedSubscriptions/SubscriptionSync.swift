@@ -92,10 +92,19 @@ package struct SubscriptionSync: Sendable {
   }
 
   /// What the cursor of a subscription that starts in this region is created with.
-  func initialReplication(of name: String, isFlagged: Bool) -> CursorReplication? {
-    guard isFlagged || topic.sharedPolicies.value.common.replicateSubscriptions, disabledReason == nil,
-      !topic.sharedPolicies.value.plan.remoteClusters.isEmpty
-    else { return nil }
+  func initialReplication(of name: String, isFlagged: Bool, isAtEnd: Bool) -> CursorReplication? {
+    let isSeparated: Bool = topic.sharedPolicies.value.plan.remoteClusters.isEmpty
+    let isRequested: Bool = isFlagged || topic.sharedPolicies.value.common.replicateSubscriptions
+    guard disabledReason == nil else { return nil }
+    if isSeparated || isRequested && !isAtEnd, topic.progressCursor.replication != nil,
+      let deletion = requireHost().tombstones.localDeletion(of: name)
+    {
+      let generation = SubscriptionGeneration(
+        in: topic.localCluster, startedAtMs: WallClock.nowMs(), after: isAtEnd ? nil : deletion,
+        failoverEpoch: failoverEpoch)
+      return SubscriptionReplica.initial(recreated: generation, isReplay: !isAtEnd)
+    }
+    guard isRequested, !isSeparated else { return nil }
     let deletion = requireHost().tombstones[name]
     return SubscriptionReplica.initial(
       SubscriptionGeneration(
@@ -147,11 +156,15 @@ package struct SubscriptionSync: Sendable {
 
   private func recordDeletion(of subscription: Subscription) async throws {
     try await topic.inTask { _ in
-      // Without regions, the tombstone would wait for one that is added later, and delete its subscription.
-      guard let replica = subscription.replica, replica.reporter.hasRegions else { return }
-      let generation: SubscriptionGeneration = replica.generation
-      try await requireHost().recordDeletion(
-        of: subscription.name, epoch: generation.nextEpoch(nowMs: WallClock.nowMs()), failoverEpoch: failoverEpoch)
+      guard let replica = subscription.replica else { return }
+      let epoch: Int64 = replica.generation.nextEpoch(nowMs: WallClock.nowMs())
+      guard replica.reporter.hasRegions else {
+        // A tombstone would wait for a region that is added later, and delete its subscription.
+        requireHost().updateTombstones { $0.setLocalDeletion(of: subscription.name, epoch: epoch) }
+        try await topic.progressCursor.flush()
+        return
+      }
+      try await requireHost().recordDeletion(of: subscription.name, epoch: epoch, failoverEpoch: failoverEpoch)
     }
   }
 

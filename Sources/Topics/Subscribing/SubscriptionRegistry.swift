@@ -195,7 +195,10 @@ package struct SubscriptionRegistry: Sendable {
       let promise = topic.eventLoop.makePromise(of: Subscription.self)
       state.opening[name] = promise.futureResult
       let replication =
-        isExempt ? nil : replication ?? topic.subscriptionSync.initialReplication(of: name, isFlagged: isReplicated)
+        isExempt
+        ? nil
+        : replication
+          ?? topic.subscriptionSync.initialReplication(of: name, isFlagged: isReplicated, isAtEnd: initial == .latest)
       let flag: Bool? = isExempt ? false : isReplicated ? true : nil
       let unconfirmedEpoch: Int? =
         needsQuorum && replication != nil && SubscriptionQuorum(of: topic) != nil

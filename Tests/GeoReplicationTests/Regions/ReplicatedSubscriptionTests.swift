@@ -169,6 +169,24 @@ extension SubscriptionCopy {
     }
   }
 
+  @Test(.virtualTime, arguments: [true, false]) func aRegionThatReturnsDoesNotUndoAReplay(isFlagged: Bool) async throws
+  {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(3)
+      await eu.wait(entries: 3)
+      try await us.acknowledge(["us-0", "us-1"])
+      try await us.flush()
+      for copy in [us, eu] { try await copy.replicate(to: []) }
+      try await us.topic.subscriptions.delete("s", force: false)
+      try await us.subscribe(isReplicated: isFlagged)
+      for copy in [us, eu] { try await copy.replicate(to: ["us", "eu"]) }
+      await eventually { try await eu.backlog().count == 3 }
+      try await eu.flush()
+      #expect(try await us.backlog() == ["us-0", "us-1", "us-2"])
+    }
+  }
+
   @Test(.virtualTime) func aSubscriptionWithAConsumerOutlivesItsDeletionElsewhere() async throws {
     try await withCopies { us, eu in
       try await us.subscribe()
