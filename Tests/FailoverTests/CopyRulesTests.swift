@@ -116,7 +116,9 @@ import Testing
   @Test func aNewStandbyLacksTheMessagesOfARegionThatHasLeft() {
     let origin = TopicTally.Origin(region: "ap", incarnation: 7)
     var new = rules(copy(), copy { ($0.history, $0.formerOrigins) = ([origin: entry], [origin]) })
-    #expect(new.loss { _ in .held } == Shortfall(.history, in: topic, formerRegion: "ap"))
+    var expected = Shortfall(.history, in: topic, formerRegion: "ap")
+    expected.parts = ["ap 5:9"]
+    #expect(new.loss { _ in .held } == expected)
     // The last ones may have been for other regions.
     new.ownHistory = [origin: Position(ledgerID: 5, entryID: 0)]
     #expect(new.loss { _ in .held } == nil)
@@ -163,6 +165,31 @@ import Testing
     record.conclude(Shortfalls([Shortfall(.discarded, in: topic)]), isWhole: true, by: "us")
     record.noteRestore(losing: 1, in: 3, peers: ["us"])
     #expect(!record.isInDoubt && !record.isRestored)
+  }
+
+  @Test(arguments: [Shortfall.Kind.behind, .history, .deleted])
+  func anAcceptanceDoesNotCoverALaterLossOfItsKind(kind: Shortfall.Kind) throws {
+    var record = CopyRecord()
+    func audit(losses: Int64) throws {
+      var theirs: CopySummary = copy()
+      if kind == .history {
+        let origins: [TopicTally.Origin] = (0..<losses).map { TopicTally.Origin(region: "r\($0)", incarnation: 7) }
+        for origin in origins { theirs.history[origin] = entry }
+        theirs.formerOrigins = origins
+      } else {
+        theirs.confirmed = Position(ledgerID: 5, entryID: losses)
+      }
+      let judged: CopyRules = rules(kind == .deleted ? nil : copy(), theirs, record)
+      let found: Shortfall = try #require(judged.loss { _ in .held })
+      #expect(found.kind == kind)
+      record.conclude(Shortfalls([found]), isWhole: true, by: "us")
+    }
+    try audit(losses: 1)
+    record.acceptLoss()
+    try audit(losses: 1)
+    #expect(!record.isInDoubt)
+    try audit(losses: 2)
+    #expect(record.isInDoubt)
   }
 
   @Test(arguments: [1, 300]) func anAcceptanceCoversOnlyWhatWasKnown(count: Int) {

@@ -52,12 +52,20 @@ package struct Shortfall: Codable, Hashable, Sendable {
   package var hasOtherValues: Bool?
   /// The region that has the deleted topic, if a restore from an older copy may have brought it back there.
   package var restoredRegion: String?
+  /// Identifies each thing that is missing, so that an acceptance covers no later loss. Earlier releases omit it.
+  package var parts: [String]?
 
   /// Whether it puts this region in doubt.
   package var isLoss: Bool { kind.isLoss && restoredRegion == nil }
 
   package init(_ kind: Kind, in topic: TopicName, last: Entry? = nil, formerRegion: String? = nil) {
     (self.topic, self.kind, self.last, self.formerRegion) = (topic, kind, last, formerRegion)
+  }
+
+  fileprivate func covers(_ other: Shortfall) -> Bool {
+    guard topic == other.topic, kind == other.kind, last == other.last else { return false }
+    guard let parts, let found = other.parts else { return true }
+    return Set(found).isSubset(of: parts)
   }
 }
 
@@ -111,9 +119,7 @@ package struct Shortfalls: Codable, Hashable, Sendable {
   func updated(with found: Shortfalls, isWhole: Bool) -> Shortfalls {
     var next: Shortfalls = isWhole ? Shortfalls() : self
     for var one in found.listed {
-      one.isAccepted = listed.contains {
-        $0.isAccepted && ($0.topic, $0.kind, $0.last) == (one.topic, one.kind, one.last)
-      }
+      one.isAccepted = listed.contains { $0.isAccepted && $0.covers(one) }
       next.add(one)
     }
     next.unlisted = isWhole ? found.unlisted : max(unlisted, found.unlisted, min(next.unlisted, 1))

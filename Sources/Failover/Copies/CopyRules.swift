@@ -40,11 +40,36 @@ package struct CopyRules {
   }
 
   package func loss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
-    let found: Shortfall? = anyLoss(presence)
+    var found: Shortfall? = anyLoss(presence)
+    if let shortfall = found { found?.parts = parts(of: shortfall) }
     guard found?.kind == .deleted, mayHaveReturned else { return found }
     var returned = Shortfall(.deleted, in: theirs.topic)
     returned.restoredRegion = peer
     return returned
+  }
+
+  private func parts(of shortfall: Shortfall) -> [String]? {
+    guard [.behind, .history, .deleted].contains(shortfall.kind) else { return nil }
+    var parts: [String] = []
+    if shortfall.kind != .behind, shortfall.last == nil {
+      let origins: [TopicTally.Origin] =
+        shortfall.formerRegion == nil ? Array(theirs.history.keys) : missingFormerOrigins
+      for origin in origins {
+        guard let entry = theirs.history[origin], ownHistory[origin] ?? .earliest < entry.position else { continue }
+        parts.append("\(origin.region) \(entry.ledgerID):\(entry.entryID)")
+      }
+    }
+    if shortfall.kind != .history, lacksConfirmed, let confirmed = theirs.confirmed {
+      parts.append("confirmed \(confirmed.ledgerID):\(confirmed.entryID)")
+    }
+    if shortfall.kind == .behind, lacksSubscription {
+      // A checksum, because a topic can have thousands.
+      let names: [String] = missingSubscriptions.map { "\($0.name) \($0.generation ?? 0)" }.sorted()
+      var sum: UInt32 = 0
+      for byte in names.joined(separator: " ").utf8 { sum = (sum ^ UInt32(byte)) &* 16_777_619 }
+      parts.append("subscriptions \(sum)")
+    }
+    return parts.sorted()
   }
 
   /// Whether the other region may have the topic only because it was restored to before a deletion in all regions. What
@@ -103,7 +128,9 @@ package struct CopyRules {
       }
       return Shortfall(own == nil && !record.isRestored ? .deleted : .rolledBack, in: theirs.topic, last: entry)
     }
-    if isNeeded, let region = missingFormerRegion { return Shortfall(.history, in: theirs.topic, formerRegion: region) }
+    if isNeeded, let region = missingFormerOrigins.first?.region {
+      return Shortfall(.history, in: theirs.topic, formerRegion: region)
+    }
     // Region lists also leave such a watermark behind, so it counts only after damage or without the topic.
     let isDamaged: Bool = record.isRestored || record.hasCancelledRefill(of: theirs.topic) || isOpen(.history)
     let isGone: Bool = own == nil && theirs.knowsCopy && !theirs.allowsDeletion
@@ -114,23 +141,24 @@ package struct CopyRules {
 
   private func isOpen(_ kind: Shortfall.Kind) -> Bool { earlier?.kind == kind && earlier?.isAccepted == false }
 
-  /// A region that left before this standby joined, so that no stream brings its messages.
-  private var missingFormerRegion: String? {
-    guard isStandby, own != nil || !theirs.knowsCopy else { return nil }
+  /// The regions that left before this standby joined, so that no stream brings their messages.
+  private var missingFormerOrigins: [TopicTally.Origin] {
+    guard isStandby, own != nil || !theirs.knowsCopy else { return [] }
     // A refill that has left nothing to repair has read the copies.
     let readAtMs: Int64 = record.shortfalls.isEmpty ? record.refilledAtMs ?? .min : .min
-    return theirs.formerOrigins?.first { origin in
+    return (theirs.formerOrigins ?? []).filter { origin in
       ownHistory[origin] ?? .earliest <= .earliest
         && theirs.history[origin].map { isRetained($0) && $0.storedAtMs > readAtMs } == true
-    }?.region
+    }
   }
 
   private func isRetained(_ entry: Shortfall.Entry) -> Bool {
     theirs.retainsSinceMs.map { $0 &- Self.slackMs <= entry.storedAtMs } ?? false
   }
 
-  private var isBehind: Bool {
-    if record.isRestored, theirs.isResending || lacksSubscription { return true }
+  private var isBehind: Bool { record.isRestored && (theirs.isResending || lacksSubscription) || lacksConfirmed }
+
+  private var lacksConfirmed: Bool {
     guard let confirmed = theirs.confirmed, theirs.retainsSinceMs != nil else { return false }
     return own?.received.map { $0.position < confirmed } ?? !theirs.allowsDeletion
   }
@@ -143,10 +171,12 @@ package struct CopyRules {
     Dictionary((own?.subscriptions ?? []).map { (Name($0.name), $0) }) { $1 }
   }
 
-  private var lacksSubscription: Bool {
-    guard own != nil || isStandby else { return false }
+  private var lacksSubscription: Bool { !missingSubscriptions.isEmpty }
+
+  private var missingSubscriptions: [CopySummary.Subscription] {
+    guard own != nil || isStandby else { return [] }
     let copies: [Name: CopySummary.Subscription] = copies
-    return replicated.contains { one in
+    return replicated.filter { one in
       copies[Name(one.name)].map { $0.generation ?? .max < one.generation ?? 0 } ?? true
     }
   }
