@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import Commands
+import EventLoops
 import MeshHealth
 import MeshOperations
 
@@ -59,7 +60,13 @@ struct AcceptLossCommand: AsyncParsableCommand {
     ProgressLine.begin("Asking the regions", json: false)
     let mesh = MeshClient(try regions.regions(), timeout: try timeout.duration())
     defer { mesh.close() }
-    let view = await mesh.collector().view(nowMs: Clock.nowMs)
+    var view: MeshView = await mesh.collector().view(nowMs: Clock.nowMs)
+    if let region, copied == nil {
+      for _ in 0..<15 where !view.uncompared(for: region).isEmpty {
+        try await pause(for: .seconds(1))
+        view = await mesh.collector().view(nowMs: Clock.nowMs)
+      }
+    }
     let reached = view.members.filter { $0.region.answered && $0.answer != nil }
     guard !reached.isEmpty else {
       let problems = view.members.map { "\($0.region.adminUrl): \($0.region.problem ?? "no answer")" }
@@ -110,6 +117,14 @@ struct AcceptLossCommand: AsyncParsableCommand {
   private func acceptLoss(of region: String, _ view: MeshView, _ reached: [MeshView.Member], _ mesh: MeshClient)
     async throws
   {
+    let uncompared: String = view.uncompared(for: region).joined(separator: ", ")
+    let survivors: [String] = view.currentStatuses.map(\.region).filter { $0 != region }.sorted()
+    guard uncompared.isEmpty || Set(survivors).isSubset(of: Arguments.items(missingIn)) else {
+      throw MeshError(lines: [
+        "nothing was accepted, because the topics in \(uncompared) have not been compared yet",
+        "Repeat this command later. To accept whatever is missing, add --missing-in \(survivors.joined(separator: ",")).",
+      ])
+    }
     let acceptances = view.acceptances(for: region)
     guard !acceptances.isEmpty else {
       guard view.members.contains(where: { $0.region.name == region }) else {

@@ -96,6 +96,19 @@ struct LossDetector {
     }
   }
 
+  /// The regions that cannot be compared yet, so that ``losses`` may omit messages of `region`.
+  func uncompared(for region: String) -> [String] {
+    let survivors: [RegionStatus] = current.filter { $0.region != region }
+    let running: Set<OriginID> = Set(current.map(\.origin))
+    let holdings: [OriginHolding] = survivors.flatMap(\.origins).filter { $0.state != .live && $0.state != .accepted }
+    let lost: Set<OriginID> = Set(holdings.map(\.origin).filter { $0.region == region }).subtracting(running)
+    guard survivors.count > 1, !lost.isEmpty else { return [] }
+    return survivors.filter { status in
+      !status.isComplete
+        || status.origins.contains { lost.contains($0.origin) && (!$0.isComplete || $0.state == .live) }
+    }.map(\.region).sorted()
+  }
+
   private func notingRelays(_ loss: MessageLoss) -> MessageLoss {
     let others: [String] = current.first { $0.region == loss.heldBy }?.state(of: loss.namespace)?.relay?.others ?? []
     let isBlocked: Bool = current.flatMap { $0.blockedRelays ?? [] }.contains {

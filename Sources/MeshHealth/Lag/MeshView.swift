@@ -127,6 +127,11 @@ package struct MeshView: Sendable {
     }
   }
 
+  /// The survivors that are still finding out what they have of a lost region.
+  package func uncompared(for region: String) -> [String] {
+    LossDetector(current: currentStatuses, accepted: acceptedLosses).uncompared(for: region)
+  }
+
   /// The destinations that keep nothing of a namespace.
   package var retentionNotices: [RetentionNotice] {
     let sources = members.compactMap(\.status)

@@ -33,6 +33,21 @@ import Testing
     #expect(found(Fixture.status("us"), eu).isEmpty, "the original has returned")
   }
 
+  @Test func aSurvivorThatLoadsItsTopicsIsNotCompared() {
+    func uncompared(_ holdings: OriginHolding...) -> [String] {
+      var statuses: [RegionStatus] = zip(["eu", "ap"], holdings).map { survivor($0, $1) }
+      for index in statuses.indices { statuses[index].isComplete = true }
+      return LossDetector(current: statuses, accepted: []).uncompared(for: "us")
+    }
+    let loaded: OriginHolding = Fixture.holding(.silent, entry: 9)
+    var loading: OriginHolding = Fixture.holding(.silent, entry: 4)
+    loading.isComplete = false
+    #expect(uncompared(loaded, loading) == ["ap"])
+    #expect(uncompared(Fixture.holding(.live, entry: 4), loaded) == ["eu"])
+    #expect(uncompared(loaded, loaded).isEmpty)
+    #expect(uncompared(loading).isEmpty, "there is no second survivor")
+  }
+
   @Test func anAcceptanceLapsesWhenItsOriginReturns() {
     let accepted: [AcceptedLoss] = [AcceptedLoss(origin: Fixture.us, throughMs: 106_000)]
     let unaware = survivor("ap", OriginHolding(origin: Fixture.us, state: .accepted), completeThroughMs: 104_500)
