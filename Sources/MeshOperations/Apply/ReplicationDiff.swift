@@ -14,6 +14,7 @@ struct ReplicationDiff {
         .namespaces, try RegionChange(region.name, "create namespace \(name)", "PUT", AdminPath.namespace(name), body))
     }
     guard view.isComplete else { return }
+    if plan.purpose != .rebuild { warnOfRemovedSenders(&plan) }
     var started: Set<RegionJoiner.Direction> = []
     for (copy, region) in view.copies {
       try admitSenders(in: region, &plan)
@@ -28,6 +29,25 @@ struct ReplicationDiff {
     }
     try compareCredentials(&plan)
     try separateFormerRegions(&plan)
+  }
+
+  /// It cannot refuse, because an interrupted run for a rebuilt destination looks the same.
+  private func warnOfRemovedSenders(_ plan: inout ApplyPlan) {
+    for (_, sender) in view.copies {
+      var refusing: [String] = []
+      for (_, other) in view.copies where sender.destinations(of: name).contains(other.name) {
+        guard let policies = other.namespaces[name]?.policies, let trusted = other.trust?.trusted,
+          let inUse = sender.trust?.inUse,
+          RemovedSender.isRefused(
+            sender.name, in: name, policies, peer: other.peers[sender.name],
+            needsAdmission: other.needsGrants || !inUse.contains(where: trusted.contains))
+        else { continue }
+        refusing.append(other.name)
+      }
+      guard !refusing.isEmpty else { continue }
+      let removed = RemovedSender(region: sender.name, namespace: name, destinations: refusing)
+      plan.report(.warning, removed.problem, remedy: removed.remedy)
+    }
   }
 
   /// Returns the regions that it starts sending to.

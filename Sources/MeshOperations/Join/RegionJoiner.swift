@@ -40,6 +40,7 @@ struct RegionJoiner: Sendable {
       known[known.count - 1].linkURL = linkURLs[region.name]
     }
     if !admitsWitnesses { try Self.requireNoWitness(among: known) }
+    for namespace in namespaces { try await requireNoRemovedSender(among: known, in: namespace) }
     var plan: JoinPlan = try JoinPlan(known, namespaces: namespaces, relay: relay)
     plan.add(revocations: try await RevocationCopies.changes(among: regions))
     return plan
@@ -77,6 +78,17 @@ struct RegionJoiner: Sendable {
     }
     try requireNoWitness(among: known)
     return try JoinPlan(known, namespaces: [namespace])
+  }
+
+  private func requireNoRemovedSender(among members: [JoiningRegion], in namespace: NamespaceName) async throws {
+    for sender in RemovedSender.all(among: members, in: namespace) {
+      for region in regions where sender.destinations.contains(region.name) {
+        // A rebuilt region has forgotten the sender too, but has no subscription to lose.
+        let topics: [String]? = try await region.find(AdminPath.namespace(namespace, "topics"))
+        guard topics?.isEmpty == false else { continue }
+        throw MeshError(lines: [sender.problem, "Nothing was changed. \(sender.remedy)"])
+      }
+    }
   }
 
   private static func requireNoWitness(among members: [JoiningRegion]) throws(MeshError) {

@@ -69,6 +69,18 @@ import Testing
     return plan
   }
 
+  @Test func aRemovedRegionThatStillSendsIsToldFromOneWayReplication() throws {
+    var regions = [try region("us", ca: "one"), try region("eu", ca: "two")]
+    try join(&regions, [orders])
+    regions[0].namespaces[orders]?.replicationClusters = ["us"]
+    #expect(RemovedSender.all(among: regions, in: orders).isEmpty)
+    regions[0].peers["eu"] = nil
+    let expected = RemovedSender(region: "eu", namespace: orders, destinations: ["us"])
+    #expect(RemovedSender.all(among: regions, in: orders) == [expected])
+    regions[1].namespaces[orders]?.replicationClusters = ["eu"]
+    #expect(RemovedSender.all(among: regions, in: orders).isEmpty)
+  }
+
   @Test func aWitnessGetsLinksAndNoNamespace() throws {
     var regions = try ["us", "eu", "ap"].map { try region($0, ca: "ca-\($0)") }
     regions[2].witnesses = ["ap"]
