@@ -360,8 +360,8 @@ def test_leave_keeps_the_data_and_reports_the_backlog(sites, tmp_path):
         assert [reader.read_next(20_000).data() for _ in range(26)][-1] == b"24"
 
     eu.start()
-    refusal = sites.run("join", "us", "eu", "--namespace", "acme/orders", code=1)
-    assert "meridian leave eu --from us --namespace acme/orders" in refusal and us.admin("GET", "clusters") == ["us"]
+    plan = sites.run("join", "us", "eu", "--namespace", "acme/orders", "--dry-run")
+    assert "eu still replicates acme/orders to us, where it is not accepted" in plan
     sites.run("leave", "eu")
     assert eu.admin("GET", "clusters") == ["eu"]
     assert "nothing to change" in sites.run("leave", "us", "eu")

@@ -35,7 +35,7 @@ package struct JoinOperation: MeshOperation {
     }
     plan.add(trustChanges: try await RetiredCredentials.removals(among: storing))
     if !plan.namespaceChanges.isEmpty {
-      plan.warnings = try await KeyOrderWarning.findings(joining: storing, in: namespaces)
+      plan.warnings += try await KeyOrderWarning.findings(joining: storing, in: namespaces)
     }
     return plan
   }

@@ -40,9 +40,9 @@ struct RegionJoiner: Sendable {
       known[known.count - 1].linkURL = linkURLs[region.name]
     }
     if !admitsWitnesses { try Self.requireNoWitness(among: known) }
-    for namespace in namespaces { try await requireNoRemovedSender(among: known, in: namespace) }
     var plan: JoinPlan = try JoinPlan(known, namespaces: namespaces, relay: relay)
     plan.add(revocations: try await RevocationCopies.changes(among: regions))
+    for namespace in namespaces { plan.warnings += try await removedSenders(among: known, in: namespace) }
     return plan
   }
 
@@ -80,15 +80,19 @@ struct RegionJoiner: Sendable {
     return try JoinPlan(known, namespaces: [namespace])
   }
 
-  private func requireNoRemovedSender(among members: [JoiningRegion], in namespace: NamespaceName) async throws {
+  /// A warning, because a refusal would also keep the sender's backlog from its destinations.
+  private func removedSenders(among members: [JoiningRegion], in namespace: NamespaceName) async throws -> [Finding] {
+    var warnings: [Finding] = []
     for sender in RemovedSender.all(among: members, in: namespace) {
       for region in regions where sender.destinations.contains(region.name) {
         // A rebuilt region has forgotten the sender too, but has no subscription to lose.
         let topics: [String]? = try await region.find(AdminPath.namespace(namespace, "topics"))
         guard topics?.isEmpty == false else { continue }
-        throw MeshError(lines: [sender.problem, "Nothing was changed. \(sender.remedy)"])
+        warnings.append(Finding(.operation, .warning, "\(sender.problem). \(sender.remedy)"))
+        break
       }
     }
+    return warnings
   }
 
   private static func requireNoWitness(among members: [JoiningRegion]) throws(MeshError) {

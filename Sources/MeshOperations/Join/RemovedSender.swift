@@ -9,15 +9,12 @@ struct RemovedSender: Equatable {
 
   var problem: String {
     "\(region) still replicates \(namespace) to \(destinations.joined(separator: ", ")), where it is not accepted. "
-      + "A subscription that was deleted, reset or skipped in \(region) meanwhile would change in every region"
+      + "A subscription that was deleted, reset or skipped in \(region) meanwhile changes in every region"
   }
 
   var remedy: String {
-    let from: String = destinations.map { "--from \($0)" }.joined(separator: " ")
-    return
-      "First run `meridian leave \(region) \(from) --namespace \(namespace)`. If \(region) has such a change, which must not "
-      + "spread, also delete its copy with `meridian namespaces delete \(namespace) --force --context \(region)`, and refill "
-      + "it after you have added it. That loses the messages that only \(region) has."
+    "If there was such a change, recreate that subscription or undo the change with `meridian topics reset-cursor` "
+      + "before its messages expire."
   }
 
   /// Whether a region with these records refuses a sender, and not only by a fault in its links.

@@ -135,7 +135,7 @@ package struct EnableOperation: MeshOperation {
       joining: regions.filter { !unsynced.contains($0.name) }, in: [namespace])
     return Plan(
       source: source, differences: comparison.differences, join: join, changes: changes, relay: relay,
-      findings: notes.map { Finding(.operation, .notice, $0) } + warnings)
+      findings: notes.map { Finding(.operation, .notice, $0) } + join.warnings + warnings)
   }
 
   /// Regions that have different addresses are left to `meridian failover run`.

@@ -42,7 +42,9 @@ import Testing
   }
 
   /// `us` stored ID 150 while its clock was ahead, and has since reloaded the topic and told the producer nothing.
-  @Test(arguments: [Int64(1), 3_600_000, 30 * 86_400_000]) func aTicketFollowsItsRegionsEarlierMessages(aheadMs: Int64)
+  @Test(arguments: [1, 3_600_000, 2_592_000_000] as [Int64]) func aTicketFollowsItsRegionsEarlierMessages(
+    aheadMs: Int64
+  )
     throws
   {
     var progress = TopicProgress(maximumProducers: 1)
