@@ -17,6 +17,10 @@ import Testing
     }
   }
 
+  @Test func aTopicWithOnlyReadersNeedsNoSubscriptionOnceTheQuorumIsLost() throws {
+    try TopicSimulation(mix: "quorum >0:resume:active:2:0", seed: 1).run()
+  }
+
   @Test(arguments: [
     "quorums", "relays", "allActive elections", ">0:commit:active:0:0", "0:kill:active:0:0", ">-1:kill:active:0:0",
     ">0:kill:us:0:0", ">0:kill:active:3:0", ">0:kill:active:0", ">",

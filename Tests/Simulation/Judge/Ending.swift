@@ -17,13 +17,19 @@ struct Ending {
 
   private var stage: Stage { sites.stage }
 
+  /// Whether the loss leaves too few regions for the quorum.
+  private var lacksQuorum: Bool {
+    let mix: Mix = sites.mix
+    return mix.has(.quorum) && !mix.has(.thirdRegion) && !(mix.has(.continueAlone) && sites.hasElections)
+  }
+
   func run() async throws {
     guard try await reachOK() else { return }
     if let waiting = workload.unfinished { return judge.report(.service, "health says OK, but \(waiting)") }
     judge.isPromised = true
     do {
       try await sites.disturb(loseRegion)
-      try await FinalReading(judge: judge, workload: workload, sites: sites).run()
+      try await FinalReading(judge: judge, workload: workload, sites: sites, lacksQuorum: lacksQuorum).run()
       stage.tally.note("final readings")
       try await checkPublishing()
     } catch {
@@ -84,11 +90,8 @@ struct Ending {
   }
 
   private func checkPublishing() async throws {
-    let mix: Mix = sites.mix
     // These hold producers until the region returns.
-    guard !mix.has(.quorum) || mix.has(.thirdRegion) || mix.has(.continueAlone) && sites.hasElections,
-      !mix.has(.backlogLimit)
-    else { return }
+    guard !lacksQuorum, !sites.mix.has(.backlogLimit) else { return }
     workload.publish(to: Mix.topics[0])
     try await sites.wait(.seconds(60)) { workload.unfinished == nil }
     if let waiting = workload.unfinished { throw Violation(waiting) }

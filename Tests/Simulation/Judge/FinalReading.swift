@@ -5,6 +5,7 @@ struct FinalReading {
   let judge: Judge
   let workload: Workload
   let sites: Deployment
+  let lacksQuorum: Bool
 
   func run() async throws {
     var shown: Set<Int> = []
@@ -84,7 +85,10 @@ struct FinalReading {
 
   private func checkSubscription(of topic: TopicName) async throws {
     let backlog: [Promise] = judge.messages.filter { $0.topic == topic && $0.isDue && !$0.isConsumed }
-    try await workload.reader(of: topic).consume(count: .max, expecting: expected(backlog))
+    let reader: TopicReader = workload.reader(of: topic)
+    // A new subscription waits for the same regions as a receipt (docs/concepts/replicated-subscriptions.md).
+    if lacksQuorum, !reader.hasSubscribed, backlog.isEmpty { return }
+    try await reader.consume(count: .max, expecting: expected(backlog))
     for message in backlog where !message.isConsumed && !judge.excusesAbsence(of: message) {
       lacks(.subscription, message)
     }

@@ -21,6 +21,8 @@ final class TopicReader: @unchecked Sendable {
   private var storedID: MessageID?
   /// The last cumulative acknowledgement. The libraries silently drop messages at or below it.
   private var floor: MessageID = .earliest
+  /// Whether a region has ever confirmed the subscription.
+  private(set) var hasSubscribed: Bool = false
 
   init(_ topic: TopicName, _ client: LibraryClient, _ judge: Judge, _ sites: Deployment) {
     (self.topic, self.client, self.judge, self.sites) = (topic, client, judge, sites)
@@ -102,6 +104,7 @@ final class TopicReader: @unchecked Sendable {
         if let start { (request.durable, request.startMessageID) = (false, start.data.proto) }
         _ = try await link.connection.ask(.init(request), link.id)
         defer { link.closeConsumer() }
+        if start == nil { hasSubscribed = true }
         // A reader that continues after an ID may get raised ones.
         let last: MessageID? =
           isCompacted || start ?? .earliest != .earliest ? nil : try await storedEnd.renew(on: link)
