@@ -39,6 +39,13 @@ import Transport
     return DoctorRow.all(in: facts).filter { $0.status != .ok }.map { "\($0.status) \($0.of): \($0.check)" }
   }
 
+  @Test func orphanedLedgersFail() {
+    for (count, expected) in [(0, []), (1, ["fail us: orphaned ledgers"])] {
+      let recovery = Doctor.Recovery(underReplicatedLedgers: 0, isEnabled: true, auditor: "b", orphanedLedgers: count)
+      #expect(rows { $0.recovery = .success(recovery) } == expected)
+    }
+  }
+
   @Test func aCheckThatCouldNotRunIsListed() {
     let failure = InspectionFacts.Failure(description: "timed out")
     #expect(rows() == [])

@@ -38,7 +38,10 @@ struct AutoRecoveryRoutes {
       try await services.operations.setAutoRecoveryEnabled(isEnabled)
       return try .json(Status(enabled: isEnabled))
     }
-    routes.get("\(base)/details", needs: .observe) { _ in try .json(try await services.operations.autoRecoveryStatus())
+    routes.get("\(base)/details", needs: .observe) { _ in
+      var status: AutoRecoveryStatus = try await services.operations.autoRecoveryStatus()
+      status.orphanedLedgers = try await services.operations.orphanedLedgerCount()
+      return try .json(status)
     }
     routes.get("\(base)/who_is_auditor", needs: .observe) { _ in
       guard let auditor = try await services.operations.autoRecoveryStatus().auditor else {

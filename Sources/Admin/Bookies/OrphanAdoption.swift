@@ -71,6 +71,12 @@ struct OrphanAdoption: Sendable {
     let omittedIDs: Set<LedgerID> = Set(omitted.map(\.ledgerId))
     let chosen: [OrphanSearch.Found] = try await chosen(
       among: all.filter { !omittedIDs.contains($0.report.ledgerId) }, source, ids?.subtracting(omittedIDs))
+    let partitions: AdoptionPartitions = AdoptionPartitions(among: all, operations.metadata)
+    if !chosen.isEmpty {
+      try await partitions.requireReadable(topic)
+    } else if repair.isEmpty {
+      try await partitions.requireNoPartitions(of: source, adoptingInto: topic)
+    }
     if !chosen.isEmpty || repair.isEmpty,
       try await TopicLog.hasCursor(subscription, of: topic.storagePath, in: operations.metadata)
     {
@@ -106,6 +112,7 @@ struct OrphanAdoption: Sendable {
       throw AdminFailure(
         404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
     }
+    let order: [String] = try await AdoptionOrder.warnings(attaching: parts.first?.found.report, to: topic, operations)
     if !isDryRun {
       // Checking the ledgers can take long. After this point, a refusal leaves changes behind.
       if !allowsLoss, let refusal = try await viewRefusal(chosen, of: source) { throw AdminFailure(409, refusal) }
@@ -124,7 +131,7 @@ struct OrphanAdoption: Sendable {
       subscription: subscription, dryRun: isDryRun, correctedTopics: survey.correctedTopics,
       incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description),
       droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID),
-      warnings: losses + repair.warnings + reuse.refusals + reuse.warnings)
+      warnings: losses + repair.warnings + reuse.refusals + reuse.warnings + order)
   }
 
   private func schemaReuse(in survey: AdoptionSurvey, _ chosen: [OrphanSearch.Found], of source: TopicName)

@@ -13,7 +13,7 @@ struct SchemaReuse: Sendable {
 
   /// About the ledgers to attach.
   private(set) var refusals: [String] = []
-  /// About the ledgers that the topic already lists.
+  /// About the ledgers that the topic already lists, and the versions that it lacks.
   private(set) var warnings: [String] = []
   /// Whether the topic could still give the number of a used version to a new schema.
   private(set) var hasFreeNumbers: Bool = false
@@ -26,10 +26,16 @@ struct SchemaReuse: Sendable {
     guard !uses.isEmpty else { return }
     let registry: SchemaRegistry = SchemaRegistry(metadata: metadata)
     let last: Int64 = try await registry.allVersions(topic).last?.version ?? -1
+    var missing: Set<Int64> = []
     for (ledger, versions) in uses.sorted(by: { $0.key < $1.key }) {
       for (version, storedAtMs) in versions.sorted(by: { $0.key < $1.key }) {
         guard let present: SchemaRecord = try await registry.get(topic, version: version) else {
           if version > last { hasFreeNumbers = true }
+          if owners[ledger] != nil, missing.insert(version).inserted {
+            warnings.append(
+              "ledger \(ledger) uses schema version \(version), which \(topic) does not have: consumers with a schema "
+                + "can fail on those messages, so read them without one")
+          }
           continue
         }
         // An alias is derived from its schema, and is created after the messages.

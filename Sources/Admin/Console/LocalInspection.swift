@@ -36,10 +36,12 @@ struct LocalInspection: RegionInspection {
       guard let client = services.sources.storage?.ledgers else {
         throw AdminFailure(503, "This process has no ledger client")
       }
-      let status: AutoRecoveryStatus = try await LedgerOperator(client: client).autoRecoveryStatus()
+      let operations: LedgerOperator = LedgerOperator(client: client)
+      let status: AutoRecoveryStatus = try await operations.autoRecoveryStatus()
+      let orphaned: Int = try await operations.orphanedLedgerCount()
       return Doctor.Recovery(
         underReplicatedLedgers: status.underReplicatedLedgers, unrecoverableLedgers: status.unrecoverableLedgers,
-        isEnabled: status.isEnabled, auditor: status.auditor)
+        isEnabled: status.isEnabled, auditor: status.auditor, orphanedLedgers: orphaned)
     }
   }
 

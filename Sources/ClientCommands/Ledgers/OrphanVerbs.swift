@@ -86,7 +86,7 @@ enum OrphanVerbs {
         Example: meridian ledgers adopt demo/orders/created --ledgers 7,8,12
         """)
     @OptionGroup var options: AdminOptions
-    @Argument(help: "Topic to attach the ledgers to.") var topic: TopicArgument
+    @Argument(help: "Topic or partition to attach the ledgers to.") var topic: TopicArgument
     @Option(
       help: ArgumentHelp(
         "Adopt the orphaned ledgers that belonged to this topic, instead of those of the destination topic.",

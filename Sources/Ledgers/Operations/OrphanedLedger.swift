@@ -39,7 +39,12 @@ public struct OrphanedLedger: Hashable, Sendable {
 extension LedgerOperator {
   /// The ledgers that bookies hold and that no metadata name, though nobody deleted them, in the order of their ids. Bookies
   /// tell of them when they start, and when they look for garbage.
-  public func orphanedLedgers() async throws -> [OrphanedLedger] {
+  public func orphanedLedgers() async throws -> [OrphanedLedger] { try await orphanedLedgers(upTo: .max) }
+
+  /// Their number, counted up to 100. It reads only metadata.
+  package func orphanedLedgerCount() async throws -> Int { try await orphanedLedgers(upTo: 100).count }
+
+  private func orphanedLedgers(upTo limit: Int) async throws -> [OrphanedLedger] {
     let store = client.marks.store
     var found: [LedgerID: [OrphanedLedger]] = [:]
     for (bookie, ledgers) in try await OrphanedLedgers.all(in: store).sorted(by: { $0.key < $1.key }) {
@@ -61,7 +66,7 @@ extension LedgerOperator {
     // Since they were told of, some may have been given back, or deleted.
     let deleted = try await DeletedLedgers.among(found.keys, in: store)
     var orphans: [OrphanedLedger] = []
-    for id in found.keys.sorted() where !deleted.contains(id) {
+    for id in found.keys.sorted() where !deleted.contains(id) && orphans.count < limit {
       if try await store.get(LedgerMetadataStore.key(id)) == nil { orphans += found[id] ?? [] }
     }
     return orphans

@@ -25,7 +25,7 @@ extension Finding {
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic
-    case members, etcd, revocations, witness
+    case members, etcd, revocations, witness, orphanedLedgers
 
     // Before a failover.
     case schemas, rolledBack, refusedCredentials, tenantAdmin, clientLibrary, transactionQuorum, heldProducers

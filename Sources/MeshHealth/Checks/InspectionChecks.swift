@@ -23,6 +23,7 @@ struct InspectionChecks {
             remedy: lag.deployment(of: region.name).start(region.name) ?? "Start a broker."))
         all += seen.brokers.flatMap { broker($0, of: region.name) }
         all += settings(of: subject, seen) + storage(of: subject, seen) + objectStores(of: subject, seen)
+        all += orphanedLedgers(of: subject, seen)
         all += TransactionChecks(subject: subject, answer: seen.transactions).findings
         versions.formUnion(seen.brokers.compactMap(\.version))
         let members = MemberChecks(
@@ -164,6 +165,19 @@ struct InspectionChecks {
           ? RepairCommand.recoveringLedgers(in: subject.region ?? "")
           : "Start any bookie that is down, and see what the repair waits for: `meridian ledgers underreplicated \(here)`."
       ),
+    ]
+  }
+
+  private func orphanedLedgers(of subject: Finding.Subject, _ seen: InspectionFacts.Region) -> [Finding] {
+    guard let count: Int = (try? seen.recovery.get())?.orphanedLedgers, count > 0 else { return [] }
+    let here: String = "--context \(subject.region ?? "")"
+    return [
+      Finding(
+        .orphanedLedgers, .warning, of: subject,
+        "the metadata lacks at least \(Humanize.counted(count, "ledger")) of the bookies, so topics may lack messages",
+        remedy:
+          "List them with `meridian ledgers orphaned \(here)`, and run `meridian ledgers adopt TOPIC \(here)` for "
+          + "each topic. If only unwanted ledgers remain, delete them: see `meridian bookie gc --help`.")
     ]
   }
 

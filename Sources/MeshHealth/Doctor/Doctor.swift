@@ -11,9 +11,13 @@ package struct Doctor: Sendable {
     var unrecoverableLedgers: Int?
     var isEnabled: Bool
     var auditor: String?
+    var orphanedLedgers: Int?
 
-    package init(underReplicatedLedgers: Int, unrecoverableLedgers: Int? = nil, isEnabled: Bool, auditor: String?) {
-      self.unrecoverableLedgers = unrecoverableLedgers
+    package init(
+      underReplicatedLedgers: Int, unrecoverableLedgers: Int? = nil, isEnabled: Bool, auditor: String?,
+      orphanedLedgers: Int? = nil
+    ) {
+      (self.unrecoverableLedgers, self.orphanedLedgers) = (unrecoverableLedgers, orphanedLedgers)
       (self.underReplicatedLedgers, self.isEnabled, self.auditor) = (underReplicatedLedgers, isEnabled, auditor)
     }
   }

@@ -64,6 +64,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .refusedReplicator: "replication from Pulsar"
     case .heldBackTopic, .abandonedTransaction, .crossNamespaceTransactions: "transaction"
     case .objectStore: "object store"
+    case .orphanedLedgers: "orphaned ledgers"
     case .certificate, .certificateRenewal: "certificate"
     case .pause: "replication pause"
     case .quorumState: "replication quorum"

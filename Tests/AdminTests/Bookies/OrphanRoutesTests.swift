@@ -192,7 +192,42 @@ struct OrphanRoutesTests {
         let refused = try await api.call("PUT", adopt + name)
         #expect(refused.status == 409 && refused.text.contains("schema version 0"))
       }
-      #expect(try await api.call("PUT", adopt + "persistent://demo/orders/new").status == 200)
+      let done = try await api.call("PUT", adopt + "persistent://demo/orders/new")
+      #expect(done.status == 200 && done.text.contains("uses schema version 0"))
+    }
+  }
+
+  @Test("of partitions are refused until the partitioned topic has all of them")
+  func partitions() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      for index in [0, 2] { _ = try await Self.lost([Self.entry(0, names: "\(Self.topic)-partition-\(index)")], api) }
+      let adopt: String = "/api/v1/ledger/adopt?topic=\(Self.topic)"
+      let (record, details) = ("/admin/partitioned-topics/\(Self.log)", "/api/v1/autorecovery/details")
+      let whole = try await api.call("PUT", adopt)
+      #expect(whole.status == 409 && whole.text.contains("from 0 to 2") && whole.text.contains("create-partitioned"))
+      #expect(try await api.get(details).filter { $0 != " " }.contains("\"orphanedLedgers\":2"))
+
+      try await api.metadata.put(record, Array("{\"partitions\":2}".utf8))
+      let few = try await api.call("PUT", adopt + "-partition-0")
+      #expect(few.status == 409 && few.text.contains("update-partitioned") && few.text.contains("--partitions 3"))
+
+      try await api.metadata.put(record, Array("{\"partitions\":3}".utf8))
+      #expect(try await api.call("PUT", adopt + "&of=\(Self.topic)-partition-0").status == 409)
+      for index in [0, 2] { #expect(try await api.call("PUT", adopt + "-partition-\(index)").status == 200) }
+      #expect(try await api.get(details).filter { $0 != " " }.contains("\"orphanedLedgers\":0"))
+    }
+  }
+
+  @Test("cause a warning if they follow newer messages")
+  func afterNewerMessages() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      for (index, warns) in [(Int64(5), false), (0, true), (9, false)] {
+        _ = try await Self.lost([Self.entry(index, names: Self.topic)], api)
+        let done = try await api.call("PUT", "/api/v1/ledger/adopt?topic=\(Self.topic)&subscription=s\(index)")
+        #expect(done.status == 200 && done.text.contains("after newer ones") == warns)
+      }
     }
   }
 

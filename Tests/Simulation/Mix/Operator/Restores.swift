@@ -56,6 +56,11 @@ struct Restores: Sendable {
       try await commands.send("GET", AdminClient.path(of: topic) + "/stats", in: region.name)
     } catch let error as AdminClientError where error.status == 404 {
       sites.stage.note("OPERATOR finds no orphaned ledger of \(topic.localName)")
+    } catch let error as AdminClientError where "\(error)".contains("-partitioned-topic ") {
+      let method: String = "\(error)".contains("update-partitioned-topic") ? "POST" : "PUT"
+      try await commands.send(
+        method, AdminClient.path(of: topic.partitionedTopic) + "/partitions", body: Array("2".utf8), in: region.name)
+      try await adopt(topic, in: region, allowsLoss: allowsLoss)
     } catch let error as AdminClientError
       where !allowsLoss && "\(error)".contains("--allow-loss") && !"\(error)".contains("outcome of")
     {
