@@ -62,8 +62,8 @@ struct AdoptionPartitions: Sendable {
   /// 0 if the topic is not partitioned.
   private func count(of whole: TopicName) async throws -> Int {
     guard let record: MetadataRecord = try await metadata.get(PolicyKey.partitionedTopic(whole).path) else { return 0 }
-    let stored: PartitionedTopicMetadata = try PolicyJSON.decode(
-      PartitionedTopicMetadata.self, from: record.value, what: "record at \(record.key)")
+    let stored: PartitionedTopicMetadata = try PolicyJSON.decodeStored(
+      PartitionedTopicMetadata.self, from: record.value, at: record.key)
     return stored.deleted ? 0 : stored.partitions
   }
 
