@@ -34,6 +34,15 @@ import Transactions
     #expect(trail("Xm ym zm Xc zc").logs(toCorrectTo: .committed) == [Name("y")])
   }
 
+  @Test func aCommittedPartWithoutItsBeginMayHaveBeenTrimmed() {
+    let starts = ["Xc", "Yc xa", "xc", "xa"].map { trail($0).missingStart(in: Name("x")) }
+    #expect(starts == [Position.earliest, Position.earliest, nil, nil])
+    var whole = trail("Xc xa")
+    let begin = TransactionRecord.Begin(role: "", openedAtMs: 0, deadlineMs: 1, isAtomic: false, isSynchronous: false)
+    whole.add(.init(.begin(begin), isLocal: true, storedAtMs: 0, epoch: nil), of: Name("x"), in: .listed)
+    #expect(whole.missingStart(in: Name("x")) == nil)
+  }
+
   @Test func aCommitInProgressIsLeftToItsCoordinator() { #expect(trail("xm ym xc").verdict(on: id, nowMs: 10) == nil) }
 
   @Test func aCommitThatWaitedForAQuorumYieldsToAFailover() {

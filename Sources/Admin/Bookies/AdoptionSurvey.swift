@@ -23,6 +23,7 @@ struct AdoptionSurvey: Sendable {
   private let operations: LedgerOperator
   private let log: Name
   private let archive: ArchiveSearch?
+  private let addsLedgers: Bool
   private let startedAtMs: Int64 = WallClock.nowMs()
   private var trails: [TransactionID: TransactionTrail] = [:]
   private var verdicts: [AdoptionVerdict] = []
@@ -40,7 +41,7 @@ struct AdoptionSurvey: Sendable {
     of topic: TopicName, adopting chosen: [OrphanSearch.Found], among all: [OrphanSearch.Found],
     _ operations: LedgerOperator, archive: ArchiveSearch?
   ) async throws {
-    self.archive = archive
+    (self.archive, addsLedgers) = (archive, !chosen.isEmpty)
     (self.operations, log) = (operations, Name(topic.storagePath))
     let record: MetadataRecord? = try await operations.metadata.get(TopicLog.Outline.root + topic.storagePath)
     var own: [Source] = try record.map { Self.sources(of: try TopicLog.Outline($0)) } ?? []
@@ -54,7 +55,9 @@ struct AdoptionSurvey: Sendable {
       throw AdminFailure(503, "Ledger \(failed.source.id) is currently unreadable. \(failed.reason)")
     }
     guard let startMs: Int64 = trails.values.map(\.startMs).min() else { return }
-    let known: Set<LedgerID> = Set(own.map(\.id))
+    // Those of the topic's offloaded ledgers that may have a commit are read from tiered storage below.
+    let known: Set<LedgerID> = Set(own.map(\.id)).subtracting(unreadable.map(\.source).filter(\.isOffloaded).map(\.id))
+    unreadable.removeAll { $0.source.isOffloaded }
     let orphans: [Source] = sources(ofOthers: all)
     for source in try await listedLedgers(near: topic.namespace) + orphans
     where !known.contains(source.id) && source.closedAtMs ?? .max >= startMs {
@@ -68,9 +71,34 @@ struct AdoptionSurvey: Sendable {
       let (source, reason) = unreadable.max(by: { $0.source.closedAtMs ?? .max < $1.source.closedAtMs ?? .max })
     else { return nil }
     let more: String = unknown.count > 20 ? " and \(unknown.count - 20) more" : ""
+    let remedy: String = source.isOffloaded ? "Check its namespace's offload policy and store" : "Start its bookies"
     return
       "The outcome of these transactions is unknown: \(unknown.prefix(20).map(\.description).joined(separator: ", "))\(more). "
-      + "Ledger \(source.id) may have their commit, and is unreadable: \(reason) Start its bookies, or add --allow-loss to abort them in all topics"
+      + "Ledger \(source.id) may have their commit, and is unreadable: \(reason) \(remedy), or add --allow-loss to abort them in all topics"
+  }
+
+  /// Describes the committed transactions whose first entries were trimmed. It reads the topics' present records.
+  func trimmedParts() async throws -> [String] {
+    let aborted: Set<TransactionID> = Set((verdicts + newVerdicts).filter { $0.outcome != .committed }.map(\.id))
+    var losses: [String] = []
+    for name in Set(correctedLogs + (addsLedgers ? [log] : [])).sorted() {
+      guard let record: MetadataRecord = try await operations.metadata.get(TopicLog.Outline.root + name.text) else {
+        continue
+      }
+      let trimmed: Position = try TopicLog.Outline(record).trimmedThrough
+      var ids: [TransactionID] = []
+      for (id, trail) in trails where !aborted.contains(id) {
+        if let start: Position = trail.missingStart(in: name), start <= trimmed { ids.append(id) }
+      }
+      guard !ids.isEmpty else { continue }
+      let topic: String = OrphanSearch.topic(ofLog: name.text) ?? name.text
+      let listed: String = ids.sorted().prefix(20).map(\.description).joined(separator: ", ")
+      let more: String = ids.count > 20 ? " and \(ids.count - 20) more" : ""
+      losses.append(
+        "\(topic) has deleted the first entries of these committed transactions, possibly undelivered: \(listed)\(more)"
+      )
+    }
+    return losses
   }
 
   /// The topics that follow a verdict without adopting a ledger.
@@ -159,7 +187,7 @@ struct AdoptionSurvey: Sendable {
   private mutating func read(_ source: Source, addsTransactions: Bool) async throws {
     var pages: LedgerPages = LedgerPages(source.id, orphan: source.orphan, operations)
     do {
-      if let archive, let copy: ArchivedLedger = try await storedCopy(of: source) {
+      if let archive, let copy: ArchivedLedger = try await storedCopy(of: source, isNeeded: !addsTransactions) {
         var next: EntryID = 0
         while next < copy.entries {
           let page: [LedgerEntry] = try await archive.read(copy, from: next, maxEntries: 1024)
@@ -180,11 +208,14 @@ struct AdoptionSurvey: Sendable {
   }
 
   /// A restored record may not say that a ledger has moved to tiered storage.
-  private func storedCopy(of source: Source) async throws -> ArchivedLedger? {
+  /// - Parameter isNeeded: whether to read it even if the record says so. A topic's whole history would take too long.
+  private func storedCopy(of source: Source, isNeeded: Bool) async throws -> ArchivedLedger? {
     guard source.place != .orphaned, let archive,
-      let listed: ArchivedLedger = archive.listing.copies.first(where: { $0.ledgerID == source.id }),
-      try await operations.isAbsentFromBookies(source.id)
+      let listed: ArchivedLedger = archive.listing.copies.first(where: { $0.ledgerID == source.id })
     else { return source.copy }
+    if !(isNeeded && source.isOffloaded) {
+      guard try await operations.isAbsentFromBookies(source.id) else { return source.copy }
+    }
     return await archive.look(at: listed)?.copy
   }
 

@@ -112,6 +112,12 @@ struct OrphanAdoption: Sendable {
       throw AdminFailure(
         404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
     }
+    let trimmed: [String] = try await survey.trimmedParts()
+    guard allowsLoss || trimmed.isEmpty else {
+      throw AdminFailure(
+        409, trimmed.joined(separator: ". ") + ". Add --allow-loss to commit them without those entries")
+    }
+    losses += trimmed
     let order: [String] = try await AdoptionOrder.warnings(attaching: parts.first?.found.report, to: topic, operations)
     if !isDryRun {
       // Checking the ledgers can take long. After this point, a refusal leaves changes behind.

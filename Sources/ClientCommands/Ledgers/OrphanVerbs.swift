@@ -146,10 +146,7 @@ enum OrphanVerbs {
         ("droppedLedgers", "these ledgers no longer exist, and \(verb) removed from the topic"),
         ("offloadedLedgers", "these ledgers have left the bookies, and \(verb) attached from tiered storage"),
         ("abortedTransactions", "these transactions \(verb) aborted, because their outcome is unknown"),
-        (
-          "correctedTopics",
-          "transactions \(verb) corrected in these topics; reset the subscriptions that have passed them"
-        ),
+        ("correctedTopics", "transactions \(verb) corrected in these topics"),
         ("incompleteTopics", "adopt these topics too, because they have other parts of committed transactions"),
       ] where !answer[field].array.isEmpty {
         print("\(text): \(answer[field].array.map(\.text).joined(separator: ", "))")

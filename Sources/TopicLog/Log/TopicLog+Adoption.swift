@@ -49,6 +49,7 @@ extension TopicLog {
     package let ledgers: [(id: Int64, closedAtMs: Int64?, isOffloaded: Bool)]
     package let adoptionTimes: [Int64: Int64]
     package let hasTransactions: Bool
+    package let trimmedThrough: Position
 
     package init(_ stored: MetadataRecord) throws {
       name = String(stored.key.dropFirst(Self.root.count))
@@ -57,6 +58,7 @@ extension TopicLog {
         record.deleting
         ? [] : record.ledgers.map { ($0.ledgerID, $0.closedAtMs == 0 ? nil : $0.closedAtMs, $0.hasOffload) }
       (adoptionTimes, hasTransactions) = (TopicRecord.adoptionTimes(in: record.properties), record.hasTransactions)
+      trimmedThrough = record.hasTrimmedThrough ? record.trimmedThrough.position : .earliest
     }
   }
 

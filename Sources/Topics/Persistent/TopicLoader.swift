@@ -154,10 +154,9 @@ package struct TopicLoader: Sendable {
     var (progress, position) = try await replay(log, from: cursor, policies)
     let adoption: Adoption? = try await unreadAdoption(log, cursor, epoch: policies.failoverEpoch)
     if adoption != nil { try await services.policies.markSeries(.restore, by: name) }
+    let local: OriginKey = OriginKey(region: configuration.clusterName, incarnation: configuration.incarnation)
     if let late: LateAdoption = adoption?.late {
-      try await late.rewindCursors(
-        of: log, local: OriginKey(region: configuration.clusterName, incarnation: configuration.incarnation),
-        order: configuration.compaction.order)
+      try await late.rewindCursors(of: log, local: local, order: configuration.compaction.order)
       late.count(in: &progress.counters)
     }
     if adoption?.found.isEmpty == false, progress.transactions == nil { progress.transactions = TransactionBuffer() }
@@ -166,6 +165,12 @@ package struct TopicLoader: Sendable {
       sealed = try await AbortLoader(store: AbortStore(of: name, in: metadata), log: log, logger: logger).load(
         for: buffer)
       if let stored: SealedAborts = sealed, let adoption {
+        // Before the aborts are taken back, or a crash would lose the reason to move the cursors.
+        var whole: TransactionBuffer = buffer
+        whole.restore(stored)
+        let snapshot: Position = await log.eventLoop.perform { cursor.markDelete }
+        try await adoption.found.revived(in: whole, replayedAfter: snapshot).rewindCursors(
+          of: log, local: local, order: configuration.compaction.order)
         sealed = try await AbortStore(of: name, in: metadata).remove(adoption.found.committed, from: stored)
       }
     }

@@ -1,4 +1,5 @@
 import Bytes
+import LogModel
 import PulsarWire
 
 /// What the ledgers of all topics hold of one transaction, including the orphaned ledgers. A value without I/O.
@@ -21,6 +22,9 @@ package struct TransactionTrail: Sendable {
   private struct Part: Sendable {
     var (hasCommit, hasAbort): (Bool, Bool) = (false, false)
     var (isListed, isOrphaned): (Bool, Bool) = (false, false)
+    var hasBegin: Bool = false
+    /// Where its markers say that it begins.
+    var first: Position?
   }
 
   /// The default limit of a transaction's timeout.
@@ -43,8 +47,9 @@ package struct TransactionTrail: Sendable {
     var part: Part = parts[log] ?? Part()
     if place == .orphaned { part.isOrphaned = true } else { part.isListed = true }
     lastStoredAtMs = max(lastStoredAtMs, entry.storedAtMs)
+    if case .marker(let marker)? = entry.record, entry.isLocal { part.first = min(part.first ?? .latest, marker.first) }
     switch entry.record {
-    case .begin(let begin)?, .resume(let begin)?: openedAtMs = begin.openedAtMs
+    case .begin(let begin)?, .resume(let begin)?: (openedAtMs, part.hasBegin) = (begin.openedAtMs, true)
     case .marker(let marker)? where entry.isLocal && marker.outcome == .committed:
       (part.hasCommit, isImmediate) = (true, isImmediate || marker.isImmediate)
       if entry.storedAtMs < commit?.atMs ?? .max { commit = (entry.storedAtMs, entry.epoch) }
@@ -84,6 +89,14 @@ package struct TransactionTrail: Sendable {
   package func logs(toCorrectTo outcome: TransactionOutcome) -> [Name] {
     parts.filter { !$1.isOrphaned && !(outcome == .committed && isImmediate && $1.hasCommit && !$1.hasAbort) }.map(
       \.key)
+  }
+
+  /// Where a committed part begins, if no ledger has that entry, and the log may have deleted it as aborted.
+  package func missingStart(in log: Name) -> Position? {
+    guard commit != nil, let part: Part = parts[log], !part.hasBegin, part.hasAbort || part.isOrphaned else {
+      return nil
+    }
+    return part.first
   }
 
   /// The logs that must adopt ledgers before a commit is whole.

@@ -71,6 +71,22 @@ private struct Log {
     #expect(!log.buffer.hasWork && log.buffer.openBytes == 0)
   }
 
+  @Test func aVerdictRevivesTheMessagesAndIntentsOfATimedOutTransaction() {
+    var log = Log()
+    var found = AdoptedTransactions(verdicts: [id(1): .committed])
+    for content in [begin(), intent(at(0)), .messages(1), .messages(1), marker(.aborted)] {
+      let position = log.store(1, content)
+      found.follow(TransactionEntry(id: id(1), content: content), at: position)
+    }
+    let revived = RevivedMessages(starts: [at(2)], unreplicated: [at(2)])
+    #expect(found.revived(in: log.buffer, replayedAfter: at(4)) == revived)
+    #expect(found.correct(&log.buffer).isEmpty)
+    #expect(log.buffer.unsaved[id(1)]?.intents.map(\.position) == [at(1)])
+    // A later adoption moves no cursor again, unless the snapshot precedes the abort.
+    #expect(found.revived(in: log.buffer, replayedAfter: at(4)) == RevivedMessages())
+    #expect(found.revived(in: log.buffer, replayedAfter: at(3)) == revived)
+  }
+
   @Test func anotherRegionsMarkerDecidesNothingAndALaterEpochReplacesIt() {
     var log = Log()
     log.store(1, marker(.void), from: OriginKey(region: "ap", incarnation: 1), epoch: 2)

@@ -11,7 +11,13 @@ struct AdoptedTransactions: Sendable {
     var hasCommitMarker: Bool = false
     var hasAdoptedMessages: Bool = false
     /// The ledger of its last message.
-    var lastLedger: Int64?
+    var lastLedger: Int64? { starts.last?.ledgerID }
+    /// Its first message in each ledger.
+    var starts: [Position] = []
+    var isReplicatedAfterCommit: Bool = false
+    var lastAbort: Position?
+    /// Has only the intents that this region wrote.
+    var acknowledgements: OpenPart?
   }
 
   private var traces: [TransactionID: Trace] = [:]
@@ -37,10 +43,20 @@ struct AdoptedTransactions: Sendable {
     guard !entry.isVoid, var trace: Trace = traces[entry.id] ?? verdicts[entry.id].map({ Trace(outcome: $0) }) else {
       return
     }
-    if !entry.isRecord { trace.lastLedger = position.ledgerID }
+    let place: OpenPart.Place = OpenPart.Place(
+      position: position, originPosition: entry.originPosition ?? position, storedAtMs: entry.storedAtMs)
+    if !entry.isRecord, trace.lastLedger != position.ledgerID {
+      trace.starts.append(position)
+      if entry.origin == nil, !entry.isAtomic { trace.isReplicatedAfterCommit = true }
+    }
+    if case .record(.intent) = entry.content, entry.origin == nil {
+      if trace.acknowledgements == nil { trace.acknowledgements = OpenPart(for: entry, at: place) }
+      trace.acknowledgements?.add(entry, at: place)
+      trace.acknowledgements?.mergeIntentsIfDue()
+    }
     if case .record(.marker(let marker)) = entry.content {
       let isCommit: Bool = marker.outcome == .committed
-      if isCommit { trace.hasCommitMarker = true }
+      if isCommit { trace.hasCommitMarker = true } else { trace.lastAbort = position }
       // A commit that was confirmed after the restore stands if the lost abort hides nothing more.
       if marker.isImmediate, entry.origin == nil, trace.outcome == nil || isCommit && !trace.hasAdoptedMessages {
         trace.outcome = marker.outcome
@@ -50,11 +66,23 @@ struct AdoptedTransactions: Sendable {
     traces[entry.id] = trace
     let known: OpenPart? = undecided.removeValue(forKey: entry.id)
     guard trace.outcome == nil else { return }
-    let place: OpenPart.Place = OpenPart.Place(
-      position: position, originPosition: entry.originPosition ?? position, storedAtMs: entry.storedAtMs)
     var part: OpenPart = known ?? OpenPart(for: entry, at: place)
     part.add(entry, at: place)
     undecided[entry.id] = part
+  }
+
+  /// The committed messages that may have been hidden. Call it before ``correct(_:)``, with the same buffer.
+  /// - Parameter snapshot: where the replay began. The buffer ignores a later abort if the replay found an adopted commit first.
+  func revived(in buffer: TransactionBuffer, replayedAfter snapshot: Position) -> RevivedMessages {
+    var revived: RevivedMessages = RevivedMessages()
+    for (id, trace) in traces.sorted(by: { $0.key < $1.key }) where trace.outcome == .committed {
+      let isAbortReplayed: Bool = trace.lastAbort.map { $0 > snapshot } ?? false
+      // An abort that follows a marker writes no entry, so only a snapshot would have it.
+      guard buffer.aborted.contains(id) || isAbortReplayed || buffer.open[id]?.marker != nil else { continue }
+      revived.starts += trace.starts
+      if trace.isReplicatedAfterCommit { revived.unreplicated += trace.starts }
+    }
+    return revived
   }
 
   /// Corrects a buffer that has its sealed aborts, and has reached the end of the log.
@@ -65,6 +93,9 @@ struct AdoptedTransactions: Sendable {
       let known: TransactionOutcome? = buffer.aborted.contains(id) ? .aborted : buffer.recent[id]
       if let outcome: TransactionOutcome = trace.outcome ?? known {
         buffer.correct(id, to: outcome, throughLedger: trace.lastLedger)
+        if trace.outcome == .committed, !buffer.aborted.contains(id), let part: OpenPart = trace.acknowledgements {
+          buffer.repeatIntents(of: id, in: part)
+        }
         if trace.hasCommitMarker, buffer.aborted.contains(id) { overruled.append(id) }
       } else if trace.lastLedger != nil || buffer.open[id] != nil {
         reopened[id] = undecided[id]

@@ -225,6 +225,17 @@ struct TransactionBuffer: Equatable, Sendable {
     if let ledger, outcome != .committed || aborted.contains(id) { aborted.insert(id, throughLedger: ledger) }
   }
 
+  /// Has the acknowledgements of a committed transaction applied when the topic starts. Applying one twice does no harm.
+  mutating func repeatIntents(of id: TransactionID, in part: OpenPart) {
+    var whole: OpenPart = part
+    if let known: OpenPart = unsaved[id] {
+      guard !part.intents.allSatisfy(known.intents.contains) else { return }
+      whole = part.withTrimmedEntries(of: known)
+    }
+    count(unsaved.updateValue(whole, forKey: id), -1)
+    count(whole, 1)
+  }
+
   /// Takes undecided parts as the whole log has them.
   mutating func reopen(_ parts: [TransactionID: OpenPart]) {
     open.merge(parts) { known, found in found.withTrimmedEntries(of: known) }
