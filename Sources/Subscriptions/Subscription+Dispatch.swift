@@ -169,7 +169,7 @@ extension Subscription {
     if cursor.isAcknowledged(position) { return nil }
     let facts = EntryFacts(index, of: entries, needsKey: needsKey)
     if facts.isMarker {
-      passMarker(at: position)
+      if replica?.pass(entries[index]) != false { passMarker(at: position) }
       return nil
     }
     if facts.mayBeCompacted, !skipCompactedOut(of: entries[index], messages: facts.messages) { return nil }
@@ -218,6 +218,7 @@ extension Subscription {
   }
 
   private func flushOutgoing() {
+    replica?.savePasses()
     guard !touched.isEmpty else { return }
     let now = NIODeadline.now()
     let nowMs = wallClockMs()

@@ -47,7 +47,7 @@ extension Subscription {
       let messages: Int = remaining?.setBits ?? facts.messages
       replica?.applyEarly(to: entry)
       if facts.isMarker || messages == 0 {
-        _ = cursor.acknowledge(entry.position)
+        if !facts.isMarker || replica?.pass(entry) != false { _ = cursor.acknowledge(entry.position) }
       } else if !compacted.isAcknowledged(entry.position), filter?.contains(facts.keyHash) != false {
         guard case .deliver = single.offer(messages: messages) else { break }
         if consumer.outgoing.isEmpty { touched.append(consumer) }

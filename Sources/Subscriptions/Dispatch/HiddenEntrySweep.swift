@@ -1,5 +1,4 @@
 import EventLoops
-import PulsarWire
 import TopicLog
 
 /// Acknowledges the transaction records and aborted messages at the head of a cursor. Dispatch does that only for consumers
@@ -57,7 +56,8 @@ final class HiddenEntrySweep: @unchecked Sendable {
     guard let subscription, !subscription.isClosed else { return }
     let (cursor, before): (TopicCursor, Position) = (subscription.cursor, subscription.markDelete)
     for entry in entries where !cursor.isAcknowledged(entry.position) {
-      guard entry.isMarker, subscription.replica == nil || !Self.isForeignMessage(entry) else {
+      // The origin's report acknowledges a message that may be visible there.
+      guard entry.isMarker, subscription.replica?.mayBeVisibleElsewhere(entry) != true else {
         obstacle = entry.position
         break
       }
@@ -67,14 +67,5 @@ final class HiddenEntrySweep: @unchecked Sendable {
     // The replica keeps the entries from being trimmed until it has translated their positions.
     subscription.replica?.reporter.changed()
     subscription.checkEndOfTopic()
-  }
-
-  /// A message that is void here can be committed in its origin, whose consumers would lose it by this region's report.
-  /// The origin's report acknowledges it instead.
-  private static func isForeignMessage(_ entry: LogEntry) -> Bool {
-    // What cannot be read is left to dispatch.
-    guard let header = try? EntryHeader.parse(entry.payload), let metadata = try? MessageMetadataView(header.metadata)
-    else { return true }
-    return header.brokerEntryMetadata?.origin != nil && metadata.markerType == 0
   }
 }

@@ -42,7 +42,7 @@ struct ReplicaRecord: Hashable, Sendable {
   /// Where the span of the next local entry starts.
   private var lastLocal: Position
   /// Local positions after `translated` that the cursor passed without an acknowledgement.
-  private var expired: SpanSet = SpanSet()
+  private(set) var expired: SpanSet = SpanSet()
   /// Whether the cursor has ever passed a message that another region's copy may still need.
   private(set) var hasPassedUnacknowledged: Bool = false
   /// An unresolved start is not later than this.
@@ -74,7 +74,7 @@ struct ReplicaRecord: Hashable, Sendable {
     if start == nil { startLimit = startLimit ?? [:] }
     (anchor, translated, lastLocal) = (last, last, last)
     excluded = nil
-    expired = SpanSet()
+    expired.remove(through: last)
     hasPassedUnacknowledged = true
     if viewStage == .reading { viewStage = .passed }
   }
@@ -111,7 +111,7 @@ struct ReplicaRecord: Hashable, Sendable {
     return start != old
   }
 
-  /// Expiry or eviction has moved the mark-delete position.
+  /// The cursor passes entries that have expired, were evicted, or may be void only in this region.
   mutating func expire(after: Position, through last: Position) {
     expired.insert(after: after, through: last)
     hasPassedUnacknowledged = true

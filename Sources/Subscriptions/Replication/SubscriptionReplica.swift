@@ -1,6 +1,7 @@
 import Compaction
 import Access
 import EventLoops
+import PulsarWire
 import TopicLog
 
 /// This region's copy of a replicated subscription. It translates between the cursor and origin positions, in both directions.
@@ -27,6 +28,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private lazy var view: ViewReplica = ViewReplica(index)
   private var distrusted: DistrustedReports?
   private var savedRevision: UInt64?
+  private var hasUnsavedPasses: Bool = false
   private var acknowledgementStyle: (individual: Bool, cumulative: Bool) = (false, false)
 
   /// Continues from the cursor's record. Without one, the subscription starts at the cursor's position in `generation`.
@@ -126,6 +128,33 @@ package final class SubscriptionReplica: @unchecked Sendable {
     record.expire(after: after, through: last)
     save()
     reporter.changed()
+  }
+
+  /// Whether a marker stands for another region's message that may be void only here.
+  func mayBeVisibleElsewhere(_ marker: LogEntry) -> Bool {
+    guard let header = try? EntryHeader.parse(marker.payload), let metadata = try? MessageMetadataView(header.metadata)
+    else { return true }
+    guard metadata.markerType == 0, let broker = header.brokerEntryMetadata, broker.origin != nil else { return false }
+    guard let id: TransactionID = broker.transaction else { return true }
+    return index.log.visibility?.wasAborted(id) != true
+  }
+
+  /// Dispatch is about to acknowledge a marker. What another region's consumers may still need is kept out of the reports.
+  /// ``savePasses()`` must follow in the same turn of the loop.
+  /// - Returns: false if the record is full. The entry then waits for its origin's report, or for the next rewind.
+  func pass(_ marker: LogEntry) -> Bool {
+    guard mayBeVisibleElsewhere(marker), !cursor.isAcknowledged(marker.position) else { return true }
+    guard record.expired.spans.count < ReplicaRecord.maximumSpans else { return false }
+    record.expire(after: marker.position.preceding, through: marker.position)
+    hasUnsavedPasses = true
+    return true
+  }
+
+  /// Encodes the record once for a round of dispatch, instead of once for each entry.
+  func savePasses() {
+    guard hasUnsavedPasses else { return }
+    hasUnsavedPasses = false
+    save()
   }
 
   /// A consumer is about to receive entries of the view with this horizon.

@@ -244,7 +244,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
         var spanStart: Position?
         for offset in 0...run.count {
           let (position, original) = (run.first.advanced(by: offset), run.originFirst.advanced(by: offset))
-          if offset < run.count, cursor.isAcknowledged(position) {
+          if offset < run.count, cursor.isAcknowledged(position), !replica.record.expired.contains(position) {
             spanStart = spanStart ?? (offset == 0 ? run.spanStart : original.preceding)
             continue
           }

@@ -37,6 +37,8 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
     return stamp.isRecord || stamp.isVoid || buffer.aborted.contains(stamp.id)
   }
 
+  func wasAborted(_ id: TransactionID) -> Bool { buffer.recent[id] == .aborted }
+
   func violation(delivering entry: UnsafeRawBufferPointer, at position: Position, readsCompacted: Bool) -> String? {
     TransactionStamp(entry).flatMap {
       audit.delivering($0, at: position, readsCompacted: readsCompacted, open: buffer.open)

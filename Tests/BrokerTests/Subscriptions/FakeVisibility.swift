@@ -4,7 +4,7 @@ import PulsarWire
 import TopicLog
 
 /// Hides markers, and messages whose text begins with "aborted". It fails to hide those that begin with "leaked".
-/// Confined to the log's loop.
+/// Transaction 0 is aborted, and the others are void. Confined to the log's loop.
 final class FakeVisibility: EntryVisibility, @unchecked Sendable {
   private(set) var firstUndecided: Position?
   /// How many entries readers have asked about.
@@ -29,6 +29,8 @@ final class FakeVisibility: EntryVisibility, @unchecked Sendable {
     return RecordingSink.text(bytes).hasPrefix("aborted")
       || LogEntry(position: .earliest, payload: bytes, cumulativeLength: 0).isMarker
   }
+
+  func wasAborted(_ id: TransactionID) -> Bool { id.number == 0 }
 
   func violation(delivering entry: UnsafeRawBufferPointer, at position: Position, readsCompacted: Bool) -> String? {
     RecordingSink.text(ByteBuffer(bytes: Array(entry))).hasPrefix("leaked") ? "leaked" : nil

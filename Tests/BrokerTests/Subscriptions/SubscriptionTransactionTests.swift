@@ -11,6 +11,7 @@ private func transaction(_ number: UInt64) -> TransactionID { TransactionID(coor
 private final class AllVisible: EntryVisibility {
   var firstUndecided: Position? { nil }
   func hides(_ entry: UnsafeRawBufferPointer) -> Bool { false }
+  func wasAborted(_ id: TransactionID) -> Bool { false }
   func violation(delivering entry: UnsafeRawBufferPointer, at position: Position, readsCompacted: Bool) -> String? {
     nil
   }

@@ -1,3 +1,4 @@
+import Access
 import Bytes
 import Catalog
 import EventLoops
@@ -186,6 +187,46 @@ import Testing
         _ = consumer.acknowledge([Acknowledgement(at[3])])
       }
       await eventually(on: harness.loop) { subscription.backlogEntries == 0 && sink.endOfTopicNotices == 1 }
+    }
+  }
+
+  /// The hidden messages lie after the mark-delete position, or before it once the first message is acknowledged.
+  @Test(arguments: [false, true])
+  func aVoidMessageIsNotReportedAsAcknowledged(acknowledgesFirst: Bool) async throws {
+    try await with([]) { harness, _, _ in
+      let (us, eu) = (OriginKey(region: "us", incarnation: 1), OriginKey(region: "eu", incarnation: 2))
+      var at: [Position] = []
+      for (number, text) in ["aborted", "a", "aborted", "aborted", "b"].enumerated() {
+        let stamp = OriginStamp(region: "us", incarnation: 1, ledgerID: 7, entryID: Int64(number))
+        var (front, entry) = (BrokerEntryMetadataView(index: Int64(number), origin: stamp), ByteBuffer())
+        front.transaction = TransactionID(coordinator: 0, number: UInt64(number))
+        front.encode(into: &entry)
+        entry.writeImmutableBuffer(try StoredEntry.make(text, withBrokerMetadata: false))
+        at += try await harness.append([entry])
+      }
+      let subscription = try await harness.open()
+      let replica = try await harness.on {
+        let index = OriginIndex(log: harness.log, local: eu, holdings: { ([:], 0, false) })
+        let generation = SubscriptionGeneration(in: "eu", startedAtMs: 1)
+        subscription.cursor.replication = ReplicaRecord(generation, start: [:], anchor: .earliest).saved
+        let replica = SubscriptionReplica(subscription, index: index, generation: generation, onChange: {})
+        subscription.replica = replica
+        replica.reporter.setRegions(["us"])
+        return replica
+      }
+      let (consumer, sink) = try await harness.consumer(subscription)
+      await harness.wait(sink, count: 2)
+      let received: [Position] = acknowledgesFirst ? [at[1], at[4]] : [at[4]]
+      try await harness.on { _ = consumer.acknowledge(received.map { Acknowledgement($0) }) }
+      #expect(try await harness.on { subscription.backlogEntries } == (acknowledgesFirst ? 0 : 1))
+      let report = try await Task(on: harness.loop) {
+        try await replica.reporter.report(of: replica, for: "us", bytes: 1 << 16, replicated: .latest)
+      }.value
+      guard case .progress(let progress) = report.content else { throw InvalidReport("it has no progress") }
+      let reported: [Int64] = (Int64(0)...4).filter {
+        progress.acknowledged.entries[us]?.contains(Position(ledgerID: 7, entryID: $0)) == true
+      }
+      #expect(reported == (acknowledgesFirst ? [0, 1, 4] : [0, 4]))
     }
   }
 
