@@ -139,6 +139,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case emptyEpoch = "meridian.log.emptyEpoch"
   /// When a commit was last applied whose verdict was forgotten.
   case appliedUnjudgedAtMs = "meridian.txn.appliedUnjudged"
+  /// When a transaction last became void because a part of it was lost.
+  case hiddenAtMs = "meridian.txn.hidden"
   case logEpoch = "meridian.log.epoch"
   case missedIntentLedger = "meridian.intents.missed.ledger"
   case missedIntentEntry = "meridian.intents.missed.entry"

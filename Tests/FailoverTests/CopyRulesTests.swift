@@ -37,6 +37,24 @@ import Testing
     #expect(behind.loss { _ in .held }?.kind == .behind && behind.needsStreams)
   }
 
+  @Test func aHiddenCommitIsALossUntilItIsAcceptedReplacedOrTrimmed() throws {
+    var record = CopyRecord()
+    func loss(hiddenAtMs: Int64?, retainedSinceMs: Int64 = 0) -> Shortfall? {
+      rules(copy { $0.hiddenAtMs = hiddenAtMs }, copy { $0.retainsSinceMs = retainedSinceMs }, record)
+        .loss { _ in .held }
+    }
+    let (first, second) = (try #require(loss(hiddenAtMs: 1000)), try #require(loss(hiddenAtMs: 2000)))
+    record.conclude(Shortfalls([first]), isWhole: true, by: "us")
+    #expect(record.isInDoubt && first.isOnlyHidden)
+    #expect(loss(hiddenAtMs: nil) == nil)
+    #expect(loss(hiddenAtMs: 1000, retainedSinceMs: 60_000) == nil)
+    record.acceptLoss()
+    record.conclude(Shortfalls([first]), isWhole: true, by: "us")
+    #expect(!record.isInDoubt)
+    record.conclude(Shortfalls([second]), isWhole: true, by: "us")
+    #expect(record.isInDoubt)
+  }
+
   @Test func onlyARestoreRecreatesAMissingTopic() {
     var theirs = copy { $0.confirmed = entry.position }
     #expect(rules(nil, theirs).loss { _ in .missing }?.kind == .deleted && !rules(nil, theirs).needsStreams)

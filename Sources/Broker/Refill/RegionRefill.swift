@@ -17,7 +17,7 @@ package struct RegionRefill: RefillSite {
     if broker.policies.cachedPolicies(for: namespace)?.protection != nil { state.isProtected = true }
     state.refilled = broker.policies.cachedPolicies(for: namespace)?.refilled
     state.lacking = broker.policies.cachedPolicies(for: namespace)?.copyRecord?.shortfalls.mapValues {
-      $0.open.filter { [.rolledBack, .different, .history].contains($0.kind) }.map(\.topic)
+      $0.open.filter { [.rolledBack, .different, .history].contains($0.kind) && !$0.isOnlyHidden }.map(\.topic)
     }
     let home: NamespaceHome = broker.resolver.home(of: namespace)
     (state.epoch, state.activeRegion, state.followsVerdicts) = (home.epoch, home.region, true)

@@ -54,6 +54,11 @@ package struct Shortfall: Codable, Hashable, Sendable {
   package var restoredRegion: String?
   /// Identifies each thing that is missing, so that an acceptance covers no later loss. Earlier releases omit it.
   package var parts: [String]?
+  /// When the copy last hid a transaction that lost a part. If it lacks nothing else, the kind is ``Kind/different``.
+  package var hiddenAtMs: Int64?
+
+  /// Whether the copy stores the messages, and only hides them.
+  package var isOnlyHidden: Bool { kind == .different && last == nil && hiddenAtMs != nil }
 
   /// Whether it puts this region in doubt.
   package var isLoss: Bool { kind.isLoss && restoredRegion == nil }
@@ -64,6 +69,7 @@ package struct Shortfall: Codable, Hashable, Sendable {
 
   fileprivate func covers(_ other: Shortfall) -> Bool {
     guard topic == other.topic, kind == other.kind, last == other.last else { return false }
+    guard other.hiddenAtMs == nil || other.hiddenAtMs == hiddenAtMs else { return false }
     guard let parts, let found = other.parts else { return true }
     return Set(found).isSubset(of: parts)
   }

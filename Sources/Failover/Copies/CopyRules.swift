@@ -42,6 +42,11 @@ package struct CopyRules {
   package func loss(_ presence: (Shortfall.Entry) -> Presence) -> Shortfall? {
     var found: Shortfall? = anyLoss(presence)
     if let shortfall = found { found?.parts = parts(of: shortfall) }
+    if let atMs = own?.hiddenAtMs, isRetained(Shortfall.Entry(ledgerID: -1, entryID: -1, storedAtMs: atMs)) {
+      // Without a last entry, it lasts only as long as this copy.
+      found = found ?? Shortfall(.different, in: theirs.topic)
+      found?.hiddenAtMs = atMs
+    }
     guard found?.kind == .deleted, mayHaveReturned else { return found }
     var returned = Shortfall(.deleted, in: theirs.topic)
     returned.restoredRegion = peer

@@ -58,6 +58,8 @@ package struct CopySummary: Codable, Sendable {
   package var unjudgedAtMs: Int64?
   /// When this copy last applied a commit whose verdict was forgotten.
   package var appliedUnjudgedAtMs: Int64?
+  /// When this copy last hid a transaction because a part of it was lost, perhaps in another topic.
+  package var hiddenAtMs: Int64?
   package var keys: FailoverFacts.Keys?
   /// The age and the size at which its policies discard a backlog.
   package var expiryMs: Int64?

@@ -12,6 +12,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     /// As in ``Shortfall``.
     var restoredRegion: String?
     var hasOtherValues: Bool?
+    var isOnlyHidden: Bool?
 
     var isLoss: Bool { kind.isLoss && restoredRegion == nil }
   }
@@ -37,10 +38,14 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     (self.namespace, self.region, self.isActive) = (namespace, region, isActive)
     (isInDoubt, isRestored, awaits) = (record.isInDoubt, record.isRestored, record.awaits)
     unlisted = record.shortfalls.values.map(\.openUnlisted).max() ?? 0
+    let lacking: [Shortfall] = open.filter { !$0.isOnlyHidden }
     var found: [Group] = Shortfall.Kind.allCases.compactMap { kind in
       Self.group(
-        open.filter { $0.kind == kind && $0.restoredRegion == nil && $0.mayBeVoid == nil && $0.hasOtherValues == nil })
+        lacking.filter {
+          $0.kind == kind && $0.restoredRegion == nil && $0.mayBeVoid == nil && $0.hasOtherValues == nil
+        })
     }
+    if let group = Self.group(open.filter(\.isOnlyHidden)) { found.append(group) }
     if let group = Self.group(open.filter { $0.hasOtherValues != nil }) { found.append(group) }
     if let group = Self.group(open.filter { $0.mayBeVoid != nil }) { found.append(group) }
     for restored in Set(open.compactMap(\.restoredRegion)).sorted() {
@@ -56,7 +61,7 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     return Group(
       kind: first.kind, count: topics.count, examples: Array(topics.prefix(mostExamples)),
       formerRegions: former.isEmpty ? nil : former, mayBeVoid: first.mayBeVoid, restoredRegion: first.restoredRegion,
-      hasOtherValues: first.hasOtherValues)
+      hasOtherValues: first.hasOtherValues, isOnlyHidden: first.isOnlyHidden ? true : nil)
   }
 
   private init(refused namespace: NamespaceName, in region: String, from source: String) {
@@ -149,6 +154,10 @@ package struct CopyHealth: Codable, Sendable, Equatable {
         remedy: "In a source, publish the right value or a tombstone for each key that differs. "
           + "Then run `meridian replication refill \(namespace) --region \(region)`, which compares them again.",
         headline: "may have outdated keys in \(namespace)")
+    case .different where group.isOnlyHidden == true:
+      finding(
+        .doubt, "hides committed transactions in \(topics), because it has lost other parts of them",
+        remedy: "Run \(replace).")
     case .different, .other: finding(.doubt, "lacks messages of \(topics)", remedy: "Run \(replace).")
     case .discarded:
       finding(

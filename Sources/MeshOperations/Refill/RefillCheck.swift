@@ -43,7 +43,15 @@ struct RefillCheck {
       "  \(topic): \(all.map(\.messages).reduce(0, +)) that \(all[0].first.heldBy) has"
     }
     let rest: [String] = topics.count > Self.mostListed ? ["  and \(topics.count - Self.mostListed) more topics"] : []
-    return ["the refill has ended, but \(target) still lacks messages or keys:"] + topics.prefix(Self.mostListed) + rest
+    var lines: [String] = ["the refill has ended, but \(target) still lacks messages or keys:"]
+    lines += topics.prefix(Self.mostListed) + rest
+    if proposal.plan.order.voidTransactions != nil, missing.contains(where: { $0.kind == .void }) {
+      lines.append(
+        "A transaction from before a forced failover stays void while any topic in \(target) hides it. For those, "
+          + "delete in \(target) each topic that `meridian verify \(request.namespace)` lists as void, and refill the namespace."
+      )
+    }
+    return lines
       + [
         "History cannot be inserted into a copy. For each topic, run `meridian replication refill TOPIC --region \(target) --replace`. "
           + "It deletes the copy in \(target), with its message IDs, the positions of its unreplicated subscriptions, and messages that no other region has.",

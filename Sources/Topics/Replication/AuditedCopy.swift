@@ -70,6 +70,7 @@ package struct AuditedCopy: Sendable {
       CompactionCursor.keepsMessages(in: log) || log.trimmedThrough == .earliest && log.lastEntry != nil
     summary.retainsSinceMs = isWhole ? 0 : log.entry(after: .earliest).flatMap(log.storedAfterMs)
     summary.appliedUnjudgedAtMs = log.cursors[Topic.progressCursorName]?.properties[.appliedUnjudgedAtMs]
+    summary.hiddenAtMs = log.cursors[Topic.progressCursorName]?.properties[.hiddenAtMs]
     if let sent = log.cursors[Topic.replicatorCursorName(peer.region)]?.properties,
       sent[.incarnation] == Int64(bitPattern: peer.incarnation)
     {

@@ -132,7 +132,8 @@ final class OrderQueue: @unchecked Sendable {
       case .resolve(let outcome):
         // The audit reports it. The same cursor holds the snapshot, so the outcome is never saved without it.
         if case .resolve(_, _, .some(true)) = order, desk.buffer.open[order.id] != nil {
-          topic.progressCursor.properties[.appliedUnjudgedAtMs] = standing.nowMs
+          let key: CursorKey = outcome == .committed ? .appliedUnjudgedAtMs : .hiddenAtMs
+          topic.progressCursor.properties[key] = standing.nowMs
         }
         desk.resolve(order.id, outcome, topic)
         completion(.applied)

@@ -106,7 +106,7 @@ final class PartReporter: @unchecked Sendable {
           part.contents = hasGap(open, of: part.region, marker, gaps ?? [:]) ? .broken : .awaited
         }
       }
-      if open.hasVoidInputs { part.contents = .broken }
+      if open.hasVoidInputs { (part.contents, part.hasVoidInputs) = (.broken, true) }
       return part
     }
   }

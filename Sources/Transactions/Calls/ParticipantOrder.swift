@@ -13,7 +13,8 @@ package enum ParticipantOrder: Codable, Hashable, Sendable {
   /// Stores the marker, unless the topic has one of this epoch.
   case mark(TransactionID, TransactionOutcome, epoch: Int, isImmediate: Bool, participants: [String: Int])
   /// Applies an outcome that the coordinator has stored, without an entry in the log.
-  /// `isUnjudged` is true for a commit that a failover may have made void, and whose verdict is forgotten.
+  /// `isUnjudged` is true for a commit that a failover may have made void, and whose verdict is forgotten. With a void
+  /// outcome, it is true if other regions may show the transaction, because only this one has lost a part.
   case resolve(TransactionID, TransactionOutcome, isUnjudged: Bool? = nil)
 
   package var id: TransactionID {

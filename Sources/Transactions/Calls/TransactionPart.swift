@@ -53,6 +53,8 @@ package struct TransactionPart: Codable, Hashable, Sendable {
   package var lacksReach: Bool?
   /// True if a message waits for ``ParticipantOrder/resume(_:epoch:)``.
   package var awaitsResume: Bool?
+  /// True if it is broken because it acknowledges a message of a void transaction.
+  package var hasVoidInputs: Bool?
 
   package init(id: TransactionID, topic: TopicName, region: String, epoch: Int, isLocal: Bool) {
     (self.id, self.topic, self.region, self.epoch, self.isLocal) = (id, topic, region, epoch, isLocal)

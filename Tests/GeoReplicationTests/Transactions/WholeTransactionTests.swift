@@ -167,6 +167,35 @@ import Transactions
     #expect(scan.result.voided == (peers == 1 ? [id] : []))
   }
 
+  @Test(arguments: [false, true]) func aTargetKeepsHidingOnlyWhatAFailoverMayHaveCut(isExposed: Bool) {
+    let id = TransactionID(coordinator: 0, number: 1)
+    var (active, target) = (TransactionEvidence(), TransactionEvidence())
+    (active.shown, target.hidden) = ([id], [id])
+    if isExposed { active.exposed = [id] }
+    let rules = VerdictRules(["us": [a: active], "eu": [b: target]], target: "eu", active: "us")
+    #expect(rules.verdict(on: id) == (isExposed ? .void : .committed))
+  }
+
+  @Test func aCommitThatLostAPartIsReportedUntilItIsReplaced() async throws {
+    try await withMesh { mesh in
+      let (transactions, caller) = (mesh["us"].broker.transactions, TransactionCaller(role: ""))
+      let id = try await transactions.handle(.open(timeoutMs: 3_600_000), coordinator: 0, by: caller)
+      _ = try await transactions.handle(.add(id, topics: [a]), coordinator: 0, by: caller)
+      try await TestProducer("hidden", to: a, in: mesh["us"], transaction: id).send(1)
+      await eventually {
+        _ = try? await mesh["eu"].broker.topics.existingTopic(a).onLoop {
+          $0.transactions.perform(.resolve(id, .void, isUnjudged: true)) { _ in }
+        }
+        return await warned(mesh, in: "eu", by: \.isOnlyHidden) == [a]
+      }
+      _ = try await transactions.handle(.end(id, commits: true), coordinator: 0, by: caller)
+      try await mesh.refill("eu", topic: a, replaces: true)
+      await eventually { await warned(mesh, in: "eu", by: \.isOnlyHidden) == [] }
+      try await TestProducer("plain", to: b, in: mesh["us"]).send(1)
+      await eventually { (try? await visible(in: mesh["eu"])) == [["hidden-0"], ["plain-0"]] }
+    }
+  }
+
   @Test func historyWithoutVerdictsIsReportedUntilItIsReplaced() async throws {
     try await withMesh(GeoMesh.triangle) { mesh in
       try await diverge(mesh)
@@ -230,7 +259,9 @@ import Transactions
   }
 
   /// The topics in which an audit by `us` finds that the region may show void transactions.
-  private func warned(_ mesh: GeoMesh, in name: String = "ap") async -> [TopicName] {
+  private func warned(
+    _ mesh: GeoMesh, in name: String = "ap", by isMeant: (Shortfall) -> Bool = { $0.mayBeVoid == true }
+  ) async -> [TopicName] {
     func work(_ job: CopyWork.Job, in region: String, with peer: String) async -> [CopyWork.Result] {
       let incarnation = mesh[peer].broker.configuration.incarnation
       return await CopyWork(job: job, topics: [a, b], peer: peer, incarnation: incarnation, isThorough: true)
@@ -238,7 +269,7 @@ import Transactions
     }
     let copies = await work(.summarize, in: "us", with: name).compactMap(\.summary)
     let results = await work(.compare(copies: copies, record: CopyRecord()), in: name, with: "us")
-    return results.filter { $0.shortfall?.mayBeVoid == true }.map(\.topic).sorted()
+    return results.filter { $0.shortfall.map(isMeant) == true }.map(\.topic).sorted()
   }
 
   @Test(arguments: [(true, false, 2, true), (true, true, 2, false), (true, true, 3, true), (false, false, 2, false)])

@@ -165,11 +165,11 @@ import Testing
     }
     #expect(bench.reply(.applied) == [])
     bench.survey(parts)
-    #expect(bench.reply(.applied) == [.resolve(id, hasGap ? .void : .committed)])
+    #expect(bench.reply(.applied) == [.resolve(id, hasGap ? .void : .committed, isUnjudged: hasGap ? true : nil)])
     bench.reload()
     #expect(bench.state.view().void.map(\.messages) == (hasGap ? [3] : []))
     bench.handle(.reported([part(b, nil)]))
-    #expect(bench.reply(.applied) == [.resolve(id, hasGap ? .void : .committed)])
+    #expect(bench.reply(.applied) == [.resolve(id, hasGap ? .void : .committed, isUnjudged: hasGap ? true : nil)])
   }
 
   @Test func anEndWaitsForTheAdoption() {

@@ -6,7 +6,7 @@ struct VerdictRules: Sendable {
 
   /// All topics of each region together.
   private let regions: [String: TransactionEvidence]
-  /// The target comes first only with what it hides, which it can never show again.
+  /// The target comes first only with what it hides from before a forced failover.
   private let target: String
   private let active: String?
 
@@ -25,6 +25,8 @@ struct VerdictRules: Sendable {
     let showing: Int = regions.values.count { $0.shown.contains(id) }
     guard showing > 0 else { return .shownNowhere }
     let judge: TransactionEvidence? = active.flatMap { regions[$0] }
+    // No failover can have made it void, so the target hides it only because it has lost a part.
+    if let judge, judge.shown.contains(id), !judge.exposed.contains(id) { return .committed }
     if regions[target]?.hidden.contains(id) == true || judge?.hidden.contains(id) == true { return .void }
     if judge?.shown.contains(id) == true { return .committed }
     // The active region has trimmed or lost its parts, never got any, or cannot be asked.

@@ -4,7 +4,7 @@ import PulsarWire
 extension TransactionKey {
   /// Where the active region notes that it has told a client that it knows nothing of the ID, for the next active region
   /// to honor. No ID has the top bit. An outcome under the key itself would let a client spoil IDs that are yet to come.
-  /// A denial is stored as aborted. A standby stores a commit here if it has applied one without a verdict.
+  /// A denial is stored as aborted. A standby stores another outcome here if it has applied that without a verdict.
   var denial: TransactionKey {
     TransactionKey(TransactionID(coordinator: id.coordinator, number: id.number | 1 << 63), in: namespace)
   }

@@ -54,6 +54,18 @@ struct ReplicaRules {
     return marker.region != region && marker.epoch < standing.epoch && standing.entry(after: marker.epoch) != .drained
   }
 
+  /// Whether a transaction that is void because a part is lost may be committed in other regions.
+  var mayBeCommitted: Bool {
+    if case .ended(let outcome, _, _) = told { return outcome == .committed }
+    let marker: TransactionPart.Marker? = Self.latestMarker(of: parts)
+    guard marker?.outcome ?? .committed == .committed else { return false }
+    // A failover that has made its inputs void does so in every region.
+    return !parts.contains { part in
+      let epoch: Int = marker?.epoch ?? part.epoch
+      return part.hasVoidInputs == true && epoch < standing.epoch && standing.entry(after: epoch) != .drained
+    }
+  }
+
   private var stepWithoutActiveRegion: Step {
     guard let first = parts.first else { return .wait }
     // This region has not heard of an activation yet.

@@ -196,8 +196,9 @@ struct Replicas: Sendable {
     case .wait: break
     case .end(let outcome, let cause):
       // Stored, because a topic can miss the order.
-      if outcome == .committed, rules.isUnjudged {
-        journal.log(.ended(key.denial, following: 0, .committed, atMs: nowMs), gating: id)
+      let isLost: Bool = outcome == .void && cause == .lost && rules.mayBeCommitted
+      if isLost || outcome == .committed && rules.isUnjudged {
+        journal.log(.ended(key.denial, following: 0, outcome, atMs: nowMs), gating: id)
       }
       end(id, in: namespace, outcome, cause, nowMs: nowMs, in: &journal)
     case .verdict(let outcome):
@@ -288,7 +289,7 @@ struct Replicas: Sendable {
     in journal: inout CoordinatorJournal
   ) {
     let isUnjudged: Bool =
-      outcome == .committed && journal.outcomes[TransactionKey(id, in: namespace).denial] == .committed
+      outcome != .aborted && journal.outcomes[TransactionKey(id, in: namespace).denial] == outcome
     let order: ParticipantOrder = .resolve(id, outcome, isUnjudged: isUnjudged ? true : nil)
     for part in parts(of: id, in: namespace) ?? [] { journal.emit(.order(part.topic, order), for: id) }
     remove(id, in: namespace)
