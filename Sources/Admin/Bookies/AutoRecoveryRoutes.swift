@@ -40,7 +40,7 @@ struct AutoRecoveryRoutes {
     }
     routes.get("\(base)/details", needs: .observe) { _ in
       var status: AutoRecoveryStatus = try await services.operations.autoRecoveryStatus()
-      status.orphanedLedgers = try await services.operations.orphanedLedgerCount()
+      status.orphanedLedgers = try await OrphanSearch(operations: services.operations).countWithMessages()
       return try .json(status)
     }
     routes.get("\(base)/who_is_auditor", needs: .observe) { _ in

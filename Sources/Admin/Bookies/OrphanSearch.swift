@@ -33,6 +33,20 @@ struct OrphanSearch: Sendable {
     return found.sorted { $0.report.ledgerId < $1.report.ledgerId }
   }
 
+  /// A quick lower bound of the ledgers without metadata that may have messages. Every restore leaves cursor ledgers behind.
+  func countWithMessages() async throws -> Int {
+    let limit: Int = 200
+    let orphans: [OrphanedLedger] = try await operations.orphanedLedgers(upTo: limit)
+    var count: Int = 0
+    for orphan in orphans where count < 10 && orphan.lastEntry >= 0 {
+      let report: OrphanReport = try await look(at: orphan).report
+      // Each further read could wait for the same bookie.
+      guard report.problem == nil else { return count + 1 }
+      if report.hasMessages == true { count += 1 }
+    }
+    return orphans.count < limit ? count : max(count, 1)
+  }
+
   private func look(at orphan: OrphanedLedger) async throws -> Found {
     var report = OrphanReport(
       ledgerId: orphan.ledgerID, entries: orphan.lastEntry + 1, bookies: orphan.bookies, hasMetadata: false)

@@ -38,7 +38,7 @@ struct LocalInspection: RegionInspection {
       }
       let operations: LedgerOperator = LedgerOperator(client: client)
       let status: AutoRecoveryStatus = try await operations.autoRecoveryStatus()
-      let orphaned: Int = try await operations.orphanedLedgerCount()
+      let orphaned: Int = try await OrphanSearch(operations: operations).countWithMessages()
       return Doctor.Recovery(
         underReplicatedLedgers: status.underReplicatedLedgers, unrecoverableLedgers: status.unrecoverableLedgers,
         isEnabled: status.isEnabled, auditor: status.auditor, orphanedLedgers: orphaned)

@@ -95,7 +95,7 @@ public struct AutoRecoveryStatus: Codable, Equatable, Sendable {
   public var lastContentCheckMs: Int64?
   /// When the last check of placements began, ms since 1970; nil: never.
   public var lastPlacementCheckMs: Int64?
-  /// Orphaned ledgers, counted up to 100; nil if they were not counted.
+  /// A lower bound of the orphaned ledgers that may have messages; nil if they were not counted.
   package var orphanedLedgers: Int?
 }
 

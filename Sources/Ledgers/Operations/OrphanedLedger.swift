@@ -41,10 +41,7 @@ extension LedgerOperator {
   /// tell of them when they start, and when they look for garbage.
   public func orphanedLedgers() async throws -> [OrphanedLedger] { try await orphanedLedgers(upTo: .max) }
 
-  /// Their number, counted up to 100. It reads only metadata.
-  package func orphanedLedgerCount() async throws -> Int { try await orphanedLedgers(upTo: 100).count }
-
-  private func orphanedLedgers(upTo limit: Int) async throws -> [OrphanedLedger] {
+  package func orphanedLedgers(upTo limit: Int) async throws -> [OrphanedLedger] {
     let store = client.marks.store
     var found: [LedgerID: [OrphanedLedger]] = [:]
     for (bookie, ledgers) in try await OrphanedLedgers.all(in: store).sorted(by: { $0.key < $1.key }) {

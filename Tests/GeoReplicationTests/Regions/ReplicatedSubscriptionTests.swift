@@ -180,6 +180,7 @@ extension SubscriptionCopy {
       for copy in [us, eu] { try await copy.replicate(to: []) }
       try await us.topic.subscriptions.delete("s", force: false)
       try await us.subscribe(isReplicated: isFlagged)
+      if !isFlagged { try await us.region.broker.subscriptions.setReplicated(true, subscription: "s", on: us.name) }
       for copy in [us, eu] { try await copy.replicate(to: ["us", "eu"]) }
       await eventually { try await eu.backlog().count == 3 }
       try await eu.flush()
