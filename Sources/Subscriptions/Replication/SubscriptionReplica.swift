@@ -16,6 +16,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
   package var idFloor: MessageIDFloor
   /// Returns the namespace's failover epoch.
   package var failoverEpoch: () -> Int = { 0 }
+  /// Returns whether this copy has hidden a transaction that other regions may have committed.
+  package var mayHideCommit: () -> Bool = { false }
   /// The regions that answered the last report with a refusal.
   package var refusingRegions: Set<String> = []
 
@@ -143,7 +145,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// ``savePasses()`` must follow in the same turn of the loop.
   /// - Returns: false if the record is full. The entry then waits for its origin's report, or for the next rewind.
   func pass(_ marker: LogEntry) -> Bool {
-    guard mayBeVisibleElsewhere(marker), !cursor.isAcknowledged(marker.position) else { return true }
+    // A failover's verdict holds in every region, and a lost origin cannot report its void messages.
+    guard mayHideCommit(), mayBeVisibleElsewhere(marker), !cursor.isAcknowledged(marker.position) else { return true }
     guard record.expired.spans.count < ReplicaRecord.maximumSpans else { return false }
     record.expire(after: marker.position.preceding, through: marker.position)
     hasUnsavedPasses = true

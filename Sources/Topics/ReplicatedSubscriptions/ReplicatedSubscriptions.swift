@@ -72,6 +72,7 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
       self?.schedule()
     }
     replica.failoverEpoch = { [weak topic] in topic?.subscriptionSync.failoverEpoch ?? 0 }
+    replica.mayHideCommit = { [weak topic] in topic?.progressCursor.properties[.hiddenAtMs] != nil }
     subscription.replica = replica
     revokeDeletion(of: subscription)
     hasReplicas = true

@@ -191,8 +191,8 @@ import Testing
   }
 
   /// The hidden messages lie after the mark-delete position, or before it once the first message is acknowledged.
-  @Test(arguments: [false, true])
-  func aVoidMessageIsNotReportedAsAcknowledged(acknowledgesFirst: Bool) async throws {
+  @Test(arguments: [false, true], [false, true])
+  func aVoidMessageIsReportedUnlessAPartWasLost(acknowledgesFirst: Bool, hasLostPart: Bool) async throws {
     try await with([]) { harness, _, _ in
       let (us, eu) = (OriginKey(region: "us", incarnation: 1), OriginKey(region: "eu", incarnation: 2))
       var at: [Position] = []
@@ -211,6 +211,7 @@ import Testing
         subscription.cursor.replication = ReplicaRecord(generation, start: [:], anchor: .earliest).saved
         let replica = SubscriptionReplica(subscription, index: index, generation: generation, onChange: {})
         subscription.replica = replica
+        replica.mayHideCommit = { hasLostPart }
         replica.reporter.setRegions(["us"])
         return replica
       }
@@ -226,7 +227,8 @@ import Testing
       let reported: [Int64] = (Int64(0)...4).filter {
         progress.acknowledged.entries[us]?.contains(Position(ledgerID: 7, entryID: $0)) == true
       }
-      #expect(reported == (acknowledgesFirst ? [0, 1, 4] : [0, 4]))
+      let expected: [Int64] = hasLostPart ? [0, 1, 4] : [0, 1, 2, 3, 4]
+      #expect(reported == expected.filter { acknowledgesFirst || $0 != 1 })
     }
   }
 
