@@ -31,6 +31,8 @@ struct AdoptionSurvey: Sendable {
   /// When each log last adopted ledgers, or was asked to review its transactions.
   private var reviewedAtMs: [Name: Int64] = [:]
   private var unreadable: [(source: Source, reason: String)] = []
+  private var hasCommit: Bool = false
+  private var hasTrimmedNeighbor: Bool = false
   /// The transactions whose commit may be in an unreadable ledger. ``store()`` aborts them in all topics.
   private(set) var unknown: [TransactionID] = []
   /// Of the topic's own ledgers.
@@ -101,6 +103,15 @@ struct AdoptionSurvey: Sendable {
     return losses
   }
 
+  /// A part that was aborted and trimmed leaves no trace, and only the application knows which commits were in progress.
+  var warnings: [String] {
+    guard hasCommit, hasTrimmedNeighbor else { return [] }
+    return [
+      "Check the results of any commit that was not confirmed when the metadata was lost: "
+        + "another topic may have aborted and trimmed its part since the restore"
+    ]
+  }
+
   /// The topics that follow a verdict without adopting a ledger.
   var correctedTopics: [String] { correctedLogs.compactMap { OrphanSearch.topic(ofLog: $0.text) } }
 
@@ -160,6 +171,7 @@ struct AdoptionSurvey: Sendable {
       for outline in try page.map(TopicLog.Outline.init)
       where outline.hasTransactions || outline.name.hasPrefix("\(namespace)/") {
         reviewedAtMs[Name(outline.name)] = outline.adoptionTimes.values.max()
+        if Name(outline.name) != log, outline.trimmedThrough != .earliest { hasTrimmedNeighbor = true }
         sources += Self.sources(of: outline)
       }
     } while !page.isEmpty
@@ -230,10 +242,13 @@ struct AdoptionSurvey: Sendable {
       schemaUses[source.id, default: [:]][version] = storedAtMs
     }
     guard let id = broker.transaction, !broker.isVoid, addsTransaction || trails[id] != nil else { return }
+    let record: TransactionRecord? = metadata.markerType.flatMap {
+      TransactionRecord(decoding: header.payload, markerType: $0)
+    }
+    if case .marker(let marker)? = record, marker.outcome == .committed, broker.origin == nil { hasCommit = true }
     let entry: TransactionTrail.Entry = TransactionTrail.Entry(
-      metadata.markerType.flatMap { TransactionRecord(decoding: header.payload, markerType: $0) },
-      isLocal: broker.origin == nil,
-      storedAtMs: broker.brokerTimestampMs ?? 0, epoch: broker.isAtomic ? broker.publishEpoch : nil)
+      record, isLocal: broker.origin == nil, storedAtMs: broker.brokerTimestampMs ?? 0,
+      epoch: broker.isAtomic ? broker.publishEpoch : nil)
     trails[id, default: TransactionTrail()].add(entry, of: source.log, in: source.place)
   }
 }

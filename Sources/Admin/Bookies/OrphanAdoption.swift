@@ -97,8 +97,8 @@ struct OrphanAdoption: Sendable {
     let reuse: SchemaReuse = try await schemaReuse(in: survey, chosen, of: source)
     if reuse.hasFreeNumbers, !isDryRun { try await RestoreMark.renew(in: operations.metadata) }
     guard !chosen.isEmpty || !survey.correctedTopics.isEmpty || !repair.isEmpty else {
-      let notes: [String] = ["No orphaned ledgers found for \(source)"] + repair.warnings + reuse.warnings
-      throw AdminFailure(404, notes.joined(separator: "; "))
+      let notes: [String] = repair.warnings + reuse.warnings + survey.warnings
+      throw AdminFailure(404, (["No orphaned ledgers found for \(source)"] + notes).joined(separator: "; "))
     }
     if !allowsLoss {
       let forView: String? = try await viewRefusal(chosen, of: source)
@@ -137,7 +137,7 @@ struct OrphanAdoption: Sendable {
       subscription: subscription, dryRun: isDryRun, correctedTopics: survey.correctedTopics,
       incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description),
       droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID),
-      warnings: losses + repair.warnings + reuse.refusals + reuse.warnings + order)
+      warnings: losses + repair.warnings + reuse.refusals + reuse.warnings + survey.warnings + order)
   }
 
   private func schemaReuse(in survey: AdoptionSurvey, _ chosen: [OrphanSearch.Found], of source: TopicName)
