@@ -118,3 +118,26 @@ def test_a_coordinator_starts_without_a_ledger_that_was_deleted(tmp_path):
         collect(region)
         restore(region)
         assert commit(b"after") == [b"before", b"after"]
+
+
+def test_adoption_warns_of_unconfirmed_commits_once_another_topic_has_trimmed(tmp_path):
+    marked, other = (f"persistent://public/default/{name}" for name in ("marked", "other"))
+    with OffloadingRegion(tmp_path, transactionCoordinatorEnabled=True) as region:
+
+        def warns():
+            outcome = json.loads(cli(region, "ledgers", "adopt", marked, "--dry-run", "--json"))
+            return any("commit that was not confirmed" in warning for warning in outcome["warnings"])
+
+        region.start()
+        region.admin("PUT", "persistent/public/default/marked/subscription/s")
+        back_up(region)
+        with contextlib.closing(frames.Client(region.pulsar_port)) as client:
+            assert client.commit(client.begin(marked, b"committed")) is None
+        restore(region)
+        eventually(lambda: marked in cli(region, "ledgers", "orphaned", "--json"))
+        assert not warns()
+
+        publish(region, other, "trimmed", 1)
+        cli(region, "topics", "unload", other)
+        cli(region, "topics", "trim-topic", other)
+        eventually(warns)
