@@ -40,7 +40,7 @@ struct ReplicationDiff {
           let inUse = sender.trust?.inUse,
           RemovedSender.isRefused(
             sender.name, in: name, policies, peer: other.peers[sender.name],
-            needsAdmission: other.needsGrants || !inUse.contains(where: trusted.contains))
+            needsAdmission: other.needsGrants || (!inUse.isEmpty && !inUse.contains(where: trusted.contains)))
         else { continue }
         refusing.append(other.name)
       }

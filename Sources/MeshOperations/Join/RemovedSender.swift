@@ -36,9 +36,10 @@ struct RemovedSender: Equatable {
         guard other.name != sender.name, listed.contains(other.name), let policies = other.namespaces[namespace],
           let trusted = other.trust?.trusted, let inUse = sender.trust?.inUse
         else { return false }
+        let hasOwnCA: Bool = !inUse.isEmpty && !inUse.contains(where: trusted.contains)
         return isRefused(
           sender.name, in: namespace, policies, peer: other.peers[sender.name],
-          needsAdmission: other.authentication.needsGrants || !inUse.contains(where: trusted.contains))
+          needsAdmission: other.authentication.needsGrants || hasOwnCA)
       }
       return refusing.isEmpty
         ? nil : RemovedSender(region: sender.name, namespace: namespace, destinations: refusing.map(\.name))

@@ -69,6 +69,16 @@ import Testing
     return plan
   }
 
+  @Test func aSenderWithoutTLSNeedsNoAdmission() throws {
+    var regions = [try region("us"), try region("eu")]
+    try join(&regions, [orders])
+    regions[0].namespaces[orders]?.replicationClusters = ["us"]
+    regions[0].peers["eu"] = nil
+    let plain = RegionTrust(authorities: [], inUse: [], trusted: [], linkNames: [])
+    for index in regions.indices { regions[index].trust = plain }
+    #expect(RemovedSender.all(among: regions, in: orders).isEmpty)
+  }
+
   @Test func aRemovedRegionThatStillSendsIsToldFromOneWayReplication() throws {
     var regions = [try region("us", ca: "one"), try region("eu", ca: "two")]
     try join(&regions, [orders])
