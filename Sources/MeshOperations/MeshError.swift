@@ -4,6 +4,8 @@ public struct MeshError: Error, CustomStringConvertible, Sendable, Equatable {
   public let lines: [String]
   /// Whether a region answered with 409.
   var isConflict: Bool = false
+  /// Whether a region answered with 405.
+  var isUnsupported: Bool = false
 
   /// The message on one line.
   public var description: String { lines.joined(separator: " ") }

@@ -31,6 +31,7 @@ package struct RegionClient: Sendable {
       let isDenied: Bool = error.status == 401 || error.status == 403
       var failure = MeshError("\(label ?? "")\(error)\(isDenied ? ". \(remedy)" : "")")
       failure.isConflict = error.status == 409
+      failure.isUnsupported = error.status == 405
       return failure
     }
   }

@@ -184,6 +184,10 @@ package struct EnableOperation: MeshOperation {
           $0.region == change.region && $0.path == change.path
         }
         try await regions.apply(rest) { progress(.applied($0.line)) }
+      } catch let error as MeshError where error.isUnsupported && change.path == AdminPath.topicPolicies(namespace) {
+        throw MeshError(
+          "region \(change.region) runs an earlier release and cannot replace its global topic policies. "
+            + "Upgrade it, or make them equal with `meridian topics ... --global`. Then repeat this command")
       }
     }
     progress(.awaitingLinks)
