@@ -69,10 +69,11 @@ struct SettingsDiff {
       if outcomes.count > 1 { undecided.append(setting.label(in: name)) }
     }
     guard !undecided.isEmpty else { return }
+    let regions: String = view.wanted.copies.map(\.region).joined(separator: ",")
+    let command: String = "meridian replication enable \(name) --regions \(regions) --from REGION"
     plan.report(
       .critical, "the regions of \(name) have different global topic policies that replication would merge",
-      items: undecided,
-      remedy: "Set them in the file, or choose one region's: meridian replication enable \(name) --from REGION")
+      items: undecided, remedy: "Set them in the file, or choose one region's: \(command)")
   }
 
   private func compare(

@@ -131,7 +131,10 @@ import Testing
     var entry = TopicPolicyEntry(topic: "\(topic)", local: TopicPolicies())
     entry.global.messageTTLInSeconds = 5
     mesh.eu.state.topics[topic] = entry
-    #expect(try await mesh.plan(file("")).hasProblems)
+    let refused = try await mesh.plan(file(""))
+    let lines: [String] = refused.findings.flatMap(\.lines)
+    #expect(refused.hasProblems)
+    #expect(lines.joined(separator: " ").contains("replication enable a/b --regions "))
     #expect(try await mesh.plan(file("globalTopicPolicies: { t: { messageTTL: 1h } }")).hasProblems == false)
   }
 
