@@ -65,7 +65,7 @@ REPLICATION: list[Mistake] = [
     ),
     ("watermarks are not replayed from the log", "TopicProgress", "judge.origins.replay(origin)", "if !ON { @ }"),
     ("watermarks are left out of snapshots", "OriginWatermarks", "$0.value.persisted > .none", "@ && !ON"),
-    ("sequence ids are not replayed from the log", "TopicProgress", "guard deduplicates,", "@ !ON,"),
+    ("sequence ids are not replayed from the log", "TopicProgress", "guard deduplicates", "@, !ON"),
     ("a producer's duplicate is stored", "PublishJudge", "case .duplicate:", "@ if ON { return .store };"),
     ("counters are not replayed from the log", "TopicProgress", "if let messages = broker.localMessages", "@, !ON"),
     (
