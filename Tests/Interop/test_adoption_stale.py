@@ -137,7 +137,7 @@ def test_adoption_warns_of_unconfirmed_commits_once_another_topic_has_trimmed(tm
         eventually(lambda: marked in cli(region, "ledgers", "orphaned", "--json"))
         assert not warns()
 
-        publish(region, other, "trimmed", 1)
+        publish(region, "public/default/other", "trimmed", 1)
         cli(region, "topics", "unload", other)
         cli(region, "topics", "trim-topic", other)
         eventually(warns)

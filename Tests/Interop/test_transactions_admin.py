@@ -119,14 +119,15 @@ def pulsar_admin(url, *arguments):
 
 
 @pytest.mark.skipif("PULSAR_HOME" not in os.environ or not shutil.which("java"), reason="needs PULSAR_HOME and Java")
-def test_pulsar_admin(region, client, topic):
+def test_pulsar_admin(region, client, connect, topic):
     transaction = client.begin(topic, b"a", timeout_ms=LONG)
     url, halves = region.admin_url, ["-m", transaction.high, "-l", transaction.low]
     assert pulsar_admin(url, "coordinators-list").count("pulsar://") == 4
     assert topic in pulsar_admin(url, "transaction-metadata", *halves)
     assert re.search(r'"ongoingTxnSize" ?: 1', pulsar_admin(url, "transaction-buffer-stats", "-t", topic))
     pulsar_admin(url, "abort-transaction", *halves)
-    assert client.visible(topic) == []
+    # The first client has answered no ping while Java ran, so the broker may have closed its connection.
+    assert connect().visible(topic) == []
 
 
 def test_the_console_aborts_after_a_confirmation(region, client, visit):
