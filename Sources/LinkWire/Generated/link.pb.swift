@@ -2011,7 +2011,7 @@ public struct LinkClientQueryReply: Message {
   }
 }
 
-/// A message of kind 5, 6, 7, 9, 11, 12 or 15 to 17 that relays pass on to another region. Reply: RoutedReply.
+/// A message that relays pass on to another region. Reply: RoutedReply.
 public struct LinkRouted: Message {
   /// The namespace whose relay topology is used. The enclosed message must concern it.
   public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
