@@ -1,11 +1,13 @@
 """`meridian mesh apply` and `mesh export`, on secured sites with separate secrets and on a local mesh."""
 
 import contextlib
+import itertools
 import json
 import shutil
 import subprocess
 
 import pulsar
+import pytest
 
 from meridian import BINARY, Mesh, eventually, quiet
 from sites import KeyedSite, Sites
@@ -179,3 +181,44 @@ def test_a_long_plan_is_summarized(tmp_path):
         plan = sites.run("mesh", "apply", path, "--yes")
         assert "the same for 59 more namespaces" in plan and len(plan.splitlines()) < 60
         assert sites.eu.admin("GET", "namespaces/acme/n59/lagTarget") == 2000
+
+
+@pytest.mark.parametrize(
+    ("command", "before"),
+    [
+        *itertools.product(["mesh apply", "replication enable"], ["nothing", "namespace", "residency rule"]),
+        ("join", "nothing"),
+    ],
+)
+def test_an_added_region_is_a_standby_before_the_others_list_it(tmp_path, command, before):
+    path = tmp_path / "mesh.yaml"
+    path.write_text(
+        "regions: { us: {}, eu: {}, ap: {} }\n"
+        "links: [{ between: [us, eu] }, { between: [us, ap] }, { between: [eu, ap] }]\n"
+        "tenants: { acme: {} }\n"
+        "namespaces: { acme/orders: {} }\n"
+    )
+    arguments = {
+        "mesh apply": [str(path), "--yes"],
+        "replication enable": ["acme/orders", "--regions=us,eu,ap"],
+        "join": ["us", "eu", "ap", "--namespace=acme/orders"],
+    }
+    with Sites(tmp_path, ("us", "eu", "ap")) as sites:
+        sites.run("replication", "enable", "acme/orders", "--regions=us,eu", "--retention=1d", "--subscriptions")
+        sites.run("failover", "run", "acme/orders", "--to=us", "--yes")
+        if before != "nothing":
+            sites.ap.admin("PUT", "tenants/acme", {"allowedClusters": ["ap"]})
+        if before == "namespace":
+            sites.ap.admin("PUT", ORDERS, {"replication_clusters": ["ap"]})
+        if before == "residency rule":
+            sites.ap.admin("POST", "tenants/acme/enforcedResidencyDeny", ["us"])
+        output = sites.run(*command.split(), *arguments[command])
+        active = sites.ap.admin("GET", "/meridian/v1/namespaces/acme/orders/failover")["home"].get("region")
+        if before == "residency rule":
+            # Its producers must not be sent there.
+            assert active is None and "failover state" not in output
+            return
+        assert active == "us"
+        # It has not waited to learn that over a link.
+        (change,) = [line for line in (sites.ap.directory / "log").read_text().splitlines() if "state changed" in line]
+        assert "source=admin API" in change

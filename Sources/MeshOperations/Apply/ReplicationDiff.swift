@@ -8,10 +8,14 @@ struct ReplicationDiff {
   init(_ namespace: MeshSpec.Namespace, mesh: MeshDiff) { view = NamespaceView(wanted: namespace, mesh: mesh) }
 
   func addSteps(to plan: inout ApplyPlan) throws {
-    for (_, region) in view.copies where region.namespaces[name] == nil {
-      let body: [String: [String]] = ["replication_clusters": [region.name]]
-      plan.add(
-        .namespaces, try RegionChange(region.name, "create namespace \(name)", "PUT", AdminPath.namespace(name), body))
+    for (copy, region) in view.copies {
+      if region.namespaces[name] == nil {
+        let body: [String: [String]] = ["replication_clusters": [region.name]]
+        plan.add(
+          .namespaces, try RegionChange(region.name, "create namespace \(name)", "PUT", AdminPath.namespace(name), body)
+        )
+      }
+      if plan.purpose != .rebuild, let change = try standbyStart(of: copy, in: region) { plan.add(.namespaces, change) }
     }
     guard view.isComplete else { return }
     if plan.purpose != .rebuild { warnOfRemovedSenders(&plan) }
@@ -29,6 +33,16 @@ struct ReplicationDiff {
     }
     try compareCredentials(&plan)
     try separateFormerRegions(&plan)
+  }
+
+  /// A region follows the failovers only through those that it both sends to and receives from.
+  private func standbyStart(of copy: MeshSpec.Copy, in region: RegionSnapshot) throws -> RegionChange? {
+    guard region.trust != nil else { return nil }
+    let homes: [NamespaceHome] = view.copies.filter {
+      copy.destinations.contains($0.region.name) && $0.copy.destinations.contains(region.name)
+    }.compactMap { $0.region.namespaces[name]?.home }
+    return try StandbyStart(of: name, among: homes)?.change(
+      in: region.name, whichHas: region.namespaces[name]?.home, denying: view.mesh.denied(for: name, in: region))
   }
 
   /// It cannot refuse, because an interrupted run for a rebuilt destination looks the same.

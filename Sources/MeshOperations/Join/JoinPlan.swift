@@ -77,9 +77,16 @@ package struct JoinPlan: OperationPlan {
       }
       // A destination gets its policies and grants before the first message is sent to it.
       let source = regions.first { $0.namespaces[namespace] != nil }
+      let start: StandbyStart? = StandbyStart(of: namespace, among: regions.compactMap { $0.homes[namespace] })
       for region in regions {
         let initial: [String] = relay == nil ? names : [region.name]
         let policies = try region.namespaces[namespace] ?? create(namespace, initial, in: region, from: source)
+        let denied: [String] = policies.residencyDeny + region.enforcedDeny[namespace, default: []]
+        if region.trust != nil,
+          let change = try start?.change(in: region.name, whichHas: region.homes[namespace], denying: denied)
+        {
+          namespaceChanges.append(change)
+        }
         let senders: [JoiningRegion] = regions.filter {
           $0.name != region.name && relay?.separates(region.name, $0.name) != true
         }

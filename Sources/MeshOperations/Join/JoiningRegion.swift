@@ -25,6 +25,9 @@ struct JoiningRegion: Sendable {
   var tenants: NameMap<TenantInfo> = [:]
   var namespaces: [NamespaceName: NamespacePolicies] = [:]
   var topicPolicies: [NamespaceName: [TopicPolicyEntry]] = [:]
+  var homes: [NamespaceName: NamespaceHome] = [:]
+  /// The regions that a superuser's residency rule denies. Read only where a ``StandbyStart`` needs them.
+  var enforcedDeny: [NamespaceName: [String]] = [:]
   var authentication = Authentication()
   /// The clusters that it knows as witnesses, which includes itself if it is one; nil if its release has none.
   var witnesses: [String]?

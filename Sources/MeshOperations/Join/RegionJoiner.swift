@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import EventLoops
+import Failover
 import Inputs
 import MeshHealth
 import Statistics
@@ -39,6 +40,7 @@ struct RegionJoiner: Sendable {
       known.append(try await read(region, listener: listener))
       known[known.count - 1].linkURL = linkURLs[region.name]
     }
+    for namespace in namespaces { try await readHomes(of: namespace, into: &known) }
     if !admitsWitnesses { try Self.requireNoWitness(among: known) }
     var plan: JoinPlan = try JoinPlan(known, namespaces: namespaces, relay: relay)
     plan.add(revocations: try await RevocationCopies.changes(among: regions))
@@ -78,6 +80,22 @@ struct RegionJoiner: Sendable {
     }
     try requireNoWitness(among: known)
     return try JoinPlan(known, namespaces: [namespace])
+  }
+
+  private func readHomes(of namespace: NamespaceName, into known: inout [JoiningRegion]) async throws {
+    let current: [Int] = known.indices.filter { known[$0].trust != nil && !known[$0].isWitness }
+    for index in current where known[index].namespaces[namespace] != nil {
+      let state: FailoverState? = try await regions[index].find(AdminPath.failover(namespace))
+      known[index].homes[namespace] = state?.home
+    }
+    guard known.contains(where: { $0.homes[namespace]?.region != nil }) else { return }
+    let rule: String = NamespaceSetting.enforcedDeny
+    for index in current where known[index].homes[namespace]?.region == nil {
+      for path in [AdminPath.pulsar(["tenants", namespace.tenant, rule]), AdminPath.namespace(namespace, rule)] {
+        let denied: [String]? = try await regions[index].find(path)
+        known[index].enforcedDeny[namespace, default: []] += denied ?? []
+      }
+    }
   }
 
   /// A warning, because a refusal would also keep the sender's backlog from its destinations.
