@@ -9,6 +9,7 @@ import Statistics
 import Telemetry
 import TopicLog
 import Topics
+import Transactions
 import Transport
 
 /// Forwards one origin's entries of a topic partition to one neighbor, as ``RelayLaneState`` decides. Confined to the topic's
@@ -56,6 +57,15 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
       peer: stream?.carriesTransactions != false ? .capable : hasSentParts ? .lapsed : .incapable,
       historyThrough: state.permit.history, peerResumes: stream?.carriesResumeRecords != false
     ).following(topic.refillOrder, to: route.destination)
+  }
+
+  private func treatment(of entry: TransactionRule.Entry) -> TransactionRule.Treatment {
+    let treatment: TransactionRule.Treatment = transactionRule.treatment(of: entry, in: topic)
+    guard treatment == .wait, state.permit.restores,
+      let disposition = topic.transactions.parts.first(where: { $0.id == entry.id })?.disposition(
+        inRefillOf: route.destination, by: topic.localCluster)
+    else { return treatment }
+    return transactionRule.treatment(of: entry, disposition)
   }
 
   /// The entry whose transaction the lane waits for.
@@ -188,7 +198,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   /// Reads on, if there is a reason to and the stream has room.
   func pump() {
     guard !isStopped else { return }
-    if let entry = undecided, !transactionRule.treatment(of: entry, in: topic).waits { state.endWait() }
+    if let entry = undecided, !treatment(of: entry).waits { state.endWait() }
     if let stream {
       // Once the flow is closed, another path may have delivered the entries that this stream left unconfirmed.
       if state.flow == .open, let violation = stream.violation(movingCursorTo: state.place.scan.read) {
@@ -295,7 +305,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
       {
         // The topic forgets that a transaction was aborted once its entries are trimmed.
         guard part.isInView || position > topic.log.trimmedThrough else { return false }
-        transaction = (part, transactionRule.treatment(of: part, in: topic))
+        transaction = (part, treatment(of: part))
       }
     }
     switch state.judge(stamp, replicateTo: regions, at: position, transaction: transaction) {
@@ -421,7 +431,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     case .diverged: return "\(here) and \(to) hold different messages of \(origin), which was restored from a backup"
     case .paused: return "replication to \(to) is paused in \(state.permit.pausedBy ?? here)"
     case .denied: return "the residency rules or allowed clusters in \(here) exclude \(to)"
-    case .undecided(let entry) where transactionRule.treatment(of: entry, in: topic) == .waitForPeer:
+    case .undecided(let entry) where treatment(of: entry) == .waitForPeer:
       return entry.id.lapseReason(in: to)
     case .barrier, .offering, .undecided, nil: return nil
     }

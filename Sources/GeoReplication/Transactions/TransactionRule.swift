@@ -88,6 +88,16 @@ extension TransactionRule.Entry {
   }
 }
 
+extension TransactionPart {
+  /// What this region has decided, although that awaits its quorum. The target of a refill confirms the marker only after
+  /// the history, so the history cannot wait for that. Nil if a third region could take over and decide differently.
+  func disposition(inRefillOf target: String, by local: String) -> TransactionDisposition? {
+    guard destinations == [target], let marker, marker.region == local, marker.epoch == enteredEpoch else { return nil }
+    guard marker.outcome == .committed else { return .hidden(isAtomic: true) }
+    return contents == .whole ? .committed(isAtomic: true) : nil
+  }
+}
+
 extension TransactionID {
   /// Why a stream waits at one of the transaction's messages.
   var holdReason: String { "held back by open transaction \(self)" }

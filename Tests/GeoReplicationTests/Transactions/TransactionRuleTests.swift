@@ -1,3 +1,4 @@
+import Catalog
 import PulsarWire
 import TestSupport
 import Testing
@@ -29,6 +30,24 @@ extension SentTransactions {
 }
 
 @Suite(.oneCore) struct TransactionRuleTests {
+  @Test func aRefillFollowsOnlyAMarkerThatNoOtherRegionCanOverrule() throws {
+    func disposition(_ change: (inout TransactionPart) -> Void) throws -> TransactionDisposition? {
+      var part = TransactionPart(id: entry(1).id, topic: try GeoPair.topic("t"), region: "us", epoch: 1, isLocal: false)
+      (part.destinations, part.enteredEpoch) = (["us"], 2)
+      part.marker = .init(outcome: .committed, epoch: 2, region: "eu", participants: 1)
+      change(&part)
+      return part.disposition(inRefillOf: "us", by: "eu")
+    }
+    #expect(try disposition { _ in } == .committed(isAtomic: true))
+    #expect(try disposition { $0.marker?.outcome = .aborted } == .hidden(isAtomic: true))
+    #expect(try disposition { $0.marker?.outcome = .void } == .hidden(isAtomic: true))
+    #expect(try disposition { $0.marker = nil } == nil)
+    #expect(try disposition { $0.marker?.region = "us" } == nil)
+    #expect(try disposition { $0.enteredEpoch = 3 } == nil)
+    #expect(try disposition { $0.contents = .awaited } == nil)
+    #expect(try disposition { $0.destinations = ["ap", "us"] } == nil)
+  }
+
   @Test func onlyRegionsThatSupportThemGetResumeRecords() {
     var resume = entry(1, isRecord: true)
     resume.isResume = true
