@@ -186,6 +186,42 @@ def test_a_restored_region_that_serves_before_its_repair_skips_nothing(voters):
         assert_backlog(drill, "us", "t", [*range(15, 20), *range(30, 40)])
 
 
+def test_two_restored_regions_get_every_message_back_from_a_third(tmp_path):
+    names = ("us", "eu", "ap")
+    with Voters(tmp_path, names, **SETTINGS) as voters, AutoDrill(voters, "both", options=None) as drill:
+        topic = f"{drill.namespace}/t"
+
+        def await_entries(**counts):
+            path = f"persistent/{topic}/internalStats"
+            eventually(lambda: {one: voters[one].admin("GET", path)["numberOfEntries"] for one in names} == counts, 60)
+
+        def replace(region, *options, code=0):
+            command = ("replication", "refill", topic, f"--region={region}", "--replace", "--yes", *options)
+            return " ".join(voters.run(*command, code=code).split())
+
+        publish(drill, "t", [0], "us")
+        publish(drill, "t", [1], "ap")
+        await_entries(us=2, eu=2, ap=2)
+        await_unloaded(drill)
+        for number, region, counts in (2, "us", {"us": 3, "eu": 3, "ap": 3}), (3, "ap", {"us": 3, "eu": 4, "ap": 4}):
+            take_snapshot(voters[region])
+            publish(drill, "t", [number], region)
+            await_entries(**counts)
+            restore_snapshot(voters[region])
+            await_lag(drill, f"--region {region} --replace")
+
+        assert "us and ap each have some" in replace("us", code=1)
+        assert "ap and us each have some" in replace("ap", code=1)
+        failure = replace("us", "--allow-loss", code=1)
+        assert f"{topic}: 1 that eu has" in failure and "Replace the copy in ap first" in failure
+        replace("ap")
+        await_lag(drill, "--region us --replace")
+        replace("us")
+        drill.await_ok()
+        await_entries(us=4, eu=4, ap=4)
+        drill.cli("verify")
+
+
 def test_messages_at_reused_positions_are_delivered_and_not_replaced_silently(voters):
     with AutoDrill(voters, "reused", None) as drill:
         restore_an_origin(drill, lost_ledgers=10**6)

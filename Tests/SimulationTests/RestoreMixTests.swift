@@ -22,6 +22,19 @@ import Testing
       """)
   }
 
+  @Test(arguments: ["", "thirdRegion"])
+  func twoRestoredRegionsAreRepaired(feature: String) throws {
+    try run(
+      """
+      allActive steadyTraffic \(feature) \(publish(2)) >0:restoreDisks:active:0:6000 >3000:restoreDisks:lastStandby:0:6000
+      """)
+  }
+
+  @Test(arguments: ["commit", "abort"])
+  func aRebuildEndsAlthoughTheQuorumHoldsAnAdoptedTransaction(ending: String) throws {
+    try run("elections quorum transactions \(publish(1)) >0:\(ending):active:0:30000 +15500:rebuild:active:0:1000")
+  }
+
   @Test func restoredMessagesSurviveAnElection() throws {
     try run(
       "elections quorum backups bandwidthLimit batches \(publish(3)) >0:restoreTopic:active:0:0 >1000:kill:active:0:20000"

@@ -50,6 +50,8 @@ package struct RefillPlan: Sendable {
   /// Whether the target orders all origins by their failover epochs, in which its own history need not come first.
   private let mergesEpochs: Bool
   private let isTargetProtected: Bool
+  /// The topics in which the target lacks messages, by the region that has them.
+  private let targetLacks: [String: [TopicName]]
   private let partitioningConflict: PartitioningConflict?
   private let areAllActive: Bool
   private let isTargetActive: Bool
@@ -60,6 +62,7 @@ package struct RefillPlan: Sendable {
   ) {
     self.senders = senders
     isTargetProtected = state.isProtected == true
+    targetLacks = state.lacking ?? [:]
     isTargetActive = state.activeRegion == order.region
     areAllActive = state.hasNamespace ? state.activeRegion == nil : senders.epochs.values.allSatisfy { $0 == 0 }
     mergesEpochs =
@@ -140,12 +143,7 @@ package struct RefillPlan: Sendable {
         + "the positions of older messages in \(region), and cannot be replicated. Consume them in \(target), or save them with "
         + "`meridian topics peek-messages` and the subscription pulsar.repl.\(region). Then add --allow-loss"
     }
-    if let source = topic.ordered.first(where: { senders.lacking[$0.key]?.contains(topic.name) == true }),
-      !options.allowsLoss
-    {
-      return "--replace could lose messages of \(topic.name): the source \(source.key) lacks some that \(target) has. "
-        + "Repair \(source.key) first, as `meridian lag` says, or add --allow-loss"
-    }
+    if let refusal = refusal(ofIncompleteSources: topic), !options.allowsLoss { return refusal }
     for origin in own.watermarks {
       guard let obstacle = senders.obstacle(to: origin, in: topic, order) else { continue }
       // A source that got a compacted view lacks the origin's superseded last entries, and always will.
@@ -178,6 +176,21 @@ package struct RefillPlan: Sendable {
       "--replace must first replicate the messages of \(topic.name) from \(target) to \($0), which is not part of the "
         + "refill. Include \($0), or use --lost \($0) if it is permanently lost"
     }
+  }
+
+  private func refusal(ofIncompleteSources topic: Copies) -> String? {
+    let target: String = order.region
+    let incomplete: [String] = topic.ordered.map(\.key).filter { senders.lacking[$0]?.contains(topic.name) == true }
+    guard let source = incomplete.first(where: { targetLacks[$0]?.contains(topic.name) != true }) else {
+      // Its repair would be refused in turn.
+      return incomplete.first.map {
+        "--replace could lose messages of \(topic.name): \(target) and \($0) each have some that the other lacks. Unless "
+          + "`meridian verify` shows them all in a third region, save them with `meridian topics peek-messages`. Then add "
+          + "--allow-loss, and repair the copies that `meridian lag` lists afterwards"
+      }
+    }
+    return "--replace could lose messages of \(topic.name): the source \(source) lacks some that \(target) has. "
+      + "Repair \(source) first, as `meridian lag` says, or add --allow-loss"
   }
 
   private func isAbsent(_ region: String) -> Bool { !senders.contains(region) && !order.lostRegions.contains(region) }

@@ -12,6 +12,10 @@ struct RefillCheck {
   let proposal: RefillRequest.Proposal
   /// What the comparison has left out.
   private(set) var notes: [String] = []
+  /// The sources that have lost their own messages, which no other source sends for them.
+  private var incompleteOrigins: Set<String> = []
+
+  init(request: RefillRequest, proposal: RefillRequest.Proposal) { (self.request, self.proposal) = (request, proposal) }
 
   private var target: String { proposal.plan.order.region }
   private var sources: [String] { proposal.regions.map(\.name).filter { $0 != target } }
@@ -45,6 +49,9 @@ struct RefillCheck {
     let rest: [String] = topics.count > Self.mostListed ? ["  and \(topics.count - Self.mostListed) more topics"] : []
     var lines: [String] = ["the refill has ended, but \(target) still lacks messages or keys:"]
     lines += topics.prefix(Self.mostListed) + rest
+    lines += incompleteOrigins.sorted().map {
+      "\($0) lacks messages that it published, and so could not send them. Replace the copy in \($0) first."
+    }
     if proposal.plan.order.voidTransactions != nil, missing.contains(where: { $0.kind == .void }) {
       lines.append(
         "A transaction from before a forced failover stays void while any topic in \(target) hides it. For those, "
@@ -81,11 +88,21 @@ struct RefillCheck {
     let active: String? = state?.home.region.flatMap { sources.contains($0) ? $0 : nil }
     let ofActive: [TopicName: [VerifyReport.Difference]] = Dictionary(
       grouping: report.differences.filter { $0.region == active }, by: \.topic)
+    // Any source sends the messages of an earlier incarnation.
+    let earlier: Set<MessageOrigin> = Set(report.origins.filter(\.isEarlierIncarnation).map(\.origin))
+    let lostByOrigin: [TopicName: [VerifyReport.Difference]] = Dictionary(
+      grouping: report.differences.filter { $0.region == $0.origin.region && $0.kind == .missing }, by: \.topic)
+    func isLostByOrigin(_ one: VerifyReport.Difference) -> Bool {
+      one.origin.region != target && one.first.heldBy != one.origin.region && !earlier.contains(one.origin)
+        && lostByOrigin[one.topic, default: []].contains { $0.origin == one.origin }
+    }
     let owed: [VerifyReport.Difference] = report.differences.filter { one in
       let alsoHidden: Int = ofActive[one.topic, default: []].filter { $0.origin == one.origin }.map(\.messages).reduce(
         0, +)
-      return one.region == target && isOwed(one, isShownByActive: active != nil && one.messages > alsoHidden)
+      return one.region == target
+        && isOwed(one, isShownByActive: active != nil && one.messages > alsoHidden, willArrive: !isLostByOrigin(one))
     }
+    incompleteOrigins = Set(owed.filter(isLostByOrigin).map(\.origin.region))
     var keys = OutdatedKeys(in: proposal.plan, among: owed)
     if state?.home.region == nil {
       keys.addOverruled(among: report.differences.filter { !mayHaveVoidOutput($0.topic) })
@@ -93,7 +110,7 @@ struct RefillCheck {
     return (owed.filter { $0.kind != .differentValue && !keys.explains($0) }, keys)
   }
 
-  private func isOwed(_ difference: VerifyReport.Difference, isShownByActive: Bool) -> Bool {
+  private func isOwed(_ difference: VerifyReport.Difference, isShownByActive: Bool, willArrive: Bool) -> Bool {
     // A region that is left out sends its own messages when it returns.
     guard !request.omitted.contains(difference.origin.region) else { return false }
     return switch difference.kind {
@@ -102,7 +119,8 @@ struct RefillCheck {
     case .void: isShownByActive
     case .changed: true
     case .gap: difference.reason != "skipped"
-    case .duplicated, .outOfOrder, .stalled, .catchingUp: false
+    case .stalled, .catchingUp: !willArrive && (isShownByActive || !mayHaveVoidOutput(difference.topic))
+    case .duplicated, .outOfOrder: false
     }
   }
 

@@ -86,6 +86,20 @@ import TopicLog
     #expect(warns == ["shared", "allowed"].contains(variant))
   }
 
+  @Test(arguments: [
+    (["eu"], [], "Repair eu first"), (["eu"], ["ap"], "Repair eu first"), (["eu"], ["eu"], "us and eu each have some"),
+    (["ap", "eu"], ["ap"], "Repair eu first"),
+  ])
+  func aRefusalAsksOnlyForARepairThatCanStart(incomplete: [String], holders: [String], advice: String) throws {
+    var (copies, state) = (RefillPlan.Copies(try GeoPair.topic("t")), RefillState(incarnation: 1))
+    var (senders, options) = (RefillSenders(incarnations: ["ap": "2", "eu": "3"]), RefillPlan.Options())
+    (copies.target, copies.sources, options.replaces) = (copy(), ["ap": copy(), "eu": copy()], true)
+    for region in incomplete { senders.lacking[region] = [copies.name] }
+    state.lacking = Dictionary(uniqueKeysWithValues: holders.map { ($0, [copies.name]) })
+    let order = RefillOrder(id: 1, region: "us", sources: ["ap", "eu"], topic: copies.name.description)
+    #expect(RefillPlan(order, [copies], target: state, senders, options).refusal?.contains(advice) == true)
+  }
+
   @Test func aPlanNamesTheTopicsThatEverySourceHasTrimmed() throws {
     var (copies, source) = (RefillPlan.Copies(try GeoPair.topic("t")), RefillTopic())
     source.end = .init(ledgerID: 1, entryID: 9)

@@ -139,6 +139,9 @@ final class Repairs: @unchecked Sendable {
     defer { if sites.home.isActive(region) { workload.restartReaders(of: topic) } }
     do {
       try await run(request, in: region)
+    } catch let error where "\(error)".contains("each have some that the other lacks") {
+      request.options.allowsLoss = true
+      try await run(request, in: region, hasSavedCopy: true)
     } catch let error
       where "\(error)".contains("could bring back old values")
       || sites.home.region == region && "\(error)".contains("verdict is unknown")
@@ -183,7 +186,7 @@ final class Repairs: @unchecked Sendable {
     sites.regions.compactMap { sites.policies(of: namespace, in: $0)?.refill }.filter { $0.purpose == .refill }
   }
 
-  private func run(_ request: RefillRequest, in region: String) async throws {
+  private func run(_ request: RefillRequest, in region: String, hasSavedCopy: Bool = false) async throws {
     try await commands.run("refill \(request.topic?.localName ?? "\(request.namespace)") in \(region)") {
       [self] context in
       var operation = RefillOperation(request, of: region, in: context.regions)
@@ -196,7 +199,8 @@ final class Repairs: @unchecked Sendable {
       if request.options.replaces {
         // The command must first replicate what only this copy has, so it excuses no loss.
         judge.willDamage(
-          covered.filter { judge.holders(of: $0).count > 1 }, in: sites.region(region), by: .operation(.replace))
+          covered.filter { hasSavedCopy || judge.holders(of: $0).count > 1 }, in: sites.region(region),
+          by: .operation(.replace))
       }
       do {
         _ = try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
