@@ -87,7 +87,7 @@ struct FinalReading {
     let backlog: [Promise] = judge.messages.filter { $0.topic == topic && $0.isDue && !$0.isConsumed }
     let reader: TopicReader = workload.reader(of: topic)
     // A new subscription waits for the same regions as a receipt (docs/concepts/replicated-subscriptions.md).
-    if lacksQuorum, !reader.hasSubscribed, backlog.isEmpty { return }
+    if lacksQuorum, !reader.hasSubscribed, expected(backlog).isEmpty { return }
     try await reader.consume(count: .max, expecting: expected(backlog))
     for message in backlog where !message.isConsumed && !judge.excusesAbsence(of: message) {
       lacks(.subscription, message)

@@ -32,7 +32,10 @@ final class Remedies: @unchecked Sendable {
         try await commands.cancelFailover()
       }
     }
-    await attempt("add the last region") { if sites.mix.has(.lateRegion) { try await repairs.addRegion() } }
+    await attempt("add the last region") {
+      // A region may still be starting, and health would be OK with two.
+      if sites.mix.has(.lateRegion) { try await commands.repeating(for: .seconds(6), repairs.addRegion) }
+    }
     await attempt("finish the refills") {
       do { try await repairs.finishRefills() } catch { try await repairs.cancelRefill() }
     }
@@ -50,7 +53,13 @@ final class Remedies: @unchecked Sendable {
       sites.stage.note("REMEDY \(remedy)")
       sites.stage.tally.note("remedy \("\(remedy)".prefix { $0 != "(" })")
       applied.insert(remedy)
-      await attempt("apply a remedy") { try await run(remedy) }
+      await attempt("apply a remedy") {
+        do { try await run(remedy) } catch {
+          // The refusal asks for it again after another repair.
+          if "\(error)".contains("first, as `meridian lag` says") { applied.remove(remedy) }
+          throw error
+        }
+      }
     }
   }
 

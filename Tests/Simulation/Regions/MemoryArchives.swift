@@ -20,4 +20,10 @@ struct MemoryArchives: LedgerArchives {
 
   func destination(of topic: String) -> any LedgerArchive { archive }
   func archive(holding ledger: ArchivedLedger) -> any LedgerArchive { archive }
+
+  func list() async -> ArchiveListing {
+    var listing: ArchiveListing = ArchiveListing()
+    do { listing.copies = try await archive.copies() } catch { listing.failures["\(Mix.namespace)"] = "\(error)" }
+    return listing
+  }
 }

@@ -21,8 +21,8 @@ final class TopicReader: @unchecked Sendable {
   private var storedID: MessageID?
   /// The last cumulative acknowledgement. The libraries silently drop messages at or below it.
   private var floor: MessageID = .earliest
-  /// Whether a region has ever confirmed the subscription.
-  private(set) var hasSubscribed: Bool = false
+  /// Whether a region has confirmed the subscription, and no operator has deleted it since.
+  var hasSubscribed: Bool = false
 
   init(_ topic: TopicName, _ client: LibraryClient, _ judge: Judge, _ sites: Deployment) {
     (self.topic, self.client, self.judge, self.sites) = (topic, client, judge, sites)

@@ -48,9 +48,10 @@ final class Workload: @unchecked Sendable {
     return reader
   }
 
-  func restartReaders(of topic: TopicName) {
-    for partition in mix.partitions(of: topic) { readers[partition]?.restart() }
-  }
+  /// Those of the partitions that are in use.
+  func existingReaders(of topic: TopicName) -> [TopicReader] { mix.partitions(of: topic).compactMap { readers[$0] } }
+
+  func restartReaders(of topic: TopicName) { for reader in existingReaders(of: topic) { reader.restart() } }
 
   func run(_ work: Action.Work, on topic: TopicName, for time: TimeAmount) async throws {
     var used: [TopicName] = [dice.pick(mix.partitions(of: topic))]

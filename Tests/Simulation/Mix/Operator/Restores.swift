@@ -112,11 +112,14 @@ struct Restores: Sendable {
     judge.willDamage(all, in: source, by: .operation(.restoreTopic))
     for message in all { message.lossExcuse = .discarded }
     workload.restartReaders(of: topic)
+    let subscribed: [TopicReader] = workload.existingReaders(of: topic).filter(\.hasSubscribed)
+    for reader in subscribed { reader.hasSubscribed = false }
     let path: String = AdminClient.path(of: topic) + (sites.mix.partitions(of: topic).count > 1 ? "/partitions" : "")
     do {
       try await commands.send("DELETE", path, query: ["force": "true", "allRegions": "true"], in: source.name)
     } catch let refusal as AdminClientError where refusal.status ?? 500 < 500 {
       for message in saved where judge.holdings.holds(message, in: source) { message.lossExcuse = nil }
+      for reader in subscribed { reader.hasSubscribed = true }
       throw refusal
     }
     try await commands.repeating(for: .seconds(180)) {
@@ -131,6 +134,7 @@ struct Restores: Sendable {
       }
     }
     for message in saved { message.lossExcuse = nil }
+    for reader in subscribed { reader.hasSubscribed = true }
   }
 
   /// As `backup status --wait`.
