@@ -1,13 +1,17 @@
-"""A transaction that is committed while a rebuilt standby is being refilled."""
+"""A transaction that ends while a rebuilt standby awaits its history."""
 
 import contextlib
 import os
 import shutil
 import subprocess
 
+import pytest
+
 import transaction_frames as frames
+import wire
 from meridian import BINARY, eventually
 from sites import KeyedSite, Sites
+from verification import verify
 
 ORDERS = "acme/orders"
 TOPICS = [f"persistent://{ORDERS}/{name}" for name in "ab"]
@@ -53,7 +57,8 @@ def slow_refill(sites, log):
 
 
 def prepare(sites):
-    sites.run("replication", "enable", ORDERS, "--regions=us,eu,ap", "--retention=1d", "--share-credentials")
+    regions = ",".join(site.name for site in sites.all)
+    sites.run("replication", "enable", ORDERS, f"--regions={regions}", "--retention=1d", "--share-credentials")
     for site in sites.all:
         site.admin("POST", f"namespaces/{ORDERS}/permissions/shop", ["produce", "consume"])
         site.admin("POST", f"namespaces/{ORDERS}/deduplication", True)
@@ -105,3 +110,46 @@ def test_a_rebuilt_standby_shows_a_whole_commit_although_its_topics_unload_durin
         await_ok(sites)
         sites.run("failover", "run", ORDERS, "--to=eu", "--yes")
         assert shown_after_history(eu) == whole
+
+
+@pytest.mark.parametrize("outcome", ["commit", "abort"])
+def test_a_refill_passes_an_outcome_that_awaits_the_quorum_of_its_target(tmp_path, outcome):
+    def has_quorum(topic):
+        return eu.admin("GET", path(topic, "stats"))["replicationQuorum"]["isInForce"]
+
+    with Sites(tmp_path, kind=KeyedSite, transactionCoordinatorEnabled=True) as sites:
+        us, eu = sites.all
+        prepare(sites)
+        with connect(us) as client:
+            transaction = client.open(HOUR_MS)
+            assert client.add(transaction, *TOPICS) is None
+            for payload, within in ((b"first", transaction), (b"plain", None), (b"second", transaction)):
+                send_to_both(client, payload, within)
+        us.kill()
+        shutil.rmtree(us.directory / "data")
+        move(sites, "eu", "--force", "--timeout=3s")
+
+        with connect(eu) as client:
+            before = {topic: stored_entries(eu, topic) for topic in TOPICS}
+            # The answer needs the quorum, so only the markers show that the request has arrived.
+            request = {1: next(client.ids), 2: transaction.low, 3: transaction.high, 4: int(outcome == "abort")}
+            client.wire.socket.sendall(wire.frame(frames.END_TXN, request))
+            eventually(lambda: all(stored_entries(eu, topic) > before[topic] for topic in TOPICS), what="the markers")
+            us.start()
+            sites.run("replication", "refill", ORDERS, "--region=us", "--yes", "--max-stall=30s")
+
+        eventually(lambda: all(map(has_quorum, TOPICS)), TIMEOUT, what="the quorum is in force")
+        with connect(eu) as client:
+            assert getattr(client, outcome)(transaction) is None
+        expected = [[b"first", b"plain", b"second"] if outcome == "commit" else [b"plain"]] * len(TOPICS)
+        assert shown_after_history(eu) == expected
+        await_ok(sites)
+        # After an abort, `verify` uses all of its wait.
+        verify(ORDERS, wait="5s", **sites.environment)
+        sites.run("failover", "run", ORDERS, "--to=us", "--yes")
+        assert shown_after_history(us) == expected
+        # A void verdict in `us` would hide the commit in the other topic.
+        sites.run("replication", "refill", TOPICS[0], "--region=eu", "--replace", "--yes")
+        await_ok(sites)
+        sites.run("failover", "run", ORDERS, "--to=eu", "--yes")
+        assert shown_after_history(eu) == expected

@@ -104,6 +104,12 @@ final class PartReporter: @unchecked Sendable {
           gaps = gaps ?? topic.inboundGaps
           // Without a gap, the others are on their way, or have come as history.
           part.contents = hasGap(open, of: part.region, marker, gaps ?? [:]) ? .broken : .awaited
+          // Only a third region's entries can arrive after the marker. A failover would judge an awaited part void.
+          if part.contents == .awaited, open.entries == 0, destinations.count == 1, marker.origin != nil,
+            part.emptyInEpoch ?? -1 >= marker.epoch
+          {
+            part.contents = .whole
+          }
         }
       }
       if open.hasVoidInputs { (part.contents, part.hasVoidInputs) = (.broken, true) }

@@ -119,6 +119,18 @@ import Testing
     #expect(result == (isReleased ? .end(.committed, .lost) : .end(.void, .failover)))
   }
 
+  @Test func aFailbackDoesNotVoidACommitThatHasComeAsHistory() {
+    func result(_ entry: NamespaceStanding.Entry, emptyIn epoch: Int?) -> ReplicaRules.Step {
+      let parts = [a, b].map {
+        part($0, .committed) { ($0.contents, $0.emptyInEpoch, $0.messages, $0.begin) = (.awaited, epoch, 0, nil) }
+      }
+      return step(parts, judge(entry))
+    }
+    #expect(result(.drained, emptyIn: 0) == .verdict(.committed))
+    #expect(result(.drained, emptyIn: nil) == .verdict(.void))
+    #expect(result(.collected, emptyIn: 0) == .verdict(.void))
+  }
+
   @Test func whatATopicOfARebuiltRegionLacksIsHistory() {
     var standing = NamespaceStanding(epoch: 2, activeRegion: "us", entry: .forced)
     standing.previousRegion = "eu"

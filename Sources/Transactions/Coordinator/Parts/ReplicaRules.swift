@@ -164,8 +164,18 @@ struct ReplicaRules {
   /// The parts that can no longer change.
   var enteredParts: [TransactionPart] { parts.filter { $0.enteredEpoch >= standing.epoch } }
 
+  /// After a drain, the entries that a refilled topic lacks before a marker have come as history.
+  private func countingHistory(_ part: TransactionPart) -> TransactionPart {
+    guard part.contents == .awaited, part.messages == 0, part.begin == nil, let marker = part.marker,
+      part.emptyInEpoch ?? -1 >= marker.epoch, standing.entry(after: marker.epoch) == .drained
+    else { return part }
+    var whole: TransactionPart = part
+    whole.contents = .whole
+    return whole
+  }
+
   private var judgement: Step {
-    let parts: [TransactionPart] = enteredParts
+    let parts: [TransactionPart] = enteredParts.map(countingHistory)
     guard let epoch = parts.map(\.epoch).min() else { return isSurveyed ? .verdict(.void) : .survey }
     let marker: TransactionPart.Marker? = Self.latestMarker(of: parts)
     if let marker, marker.outcome != .committed { return .verdict(marker.outcome) }
