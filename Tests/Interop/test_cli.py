@@ -323,6 +323,8 @@ def test_the_example_of_every_policy_works_and_can_be_taken_back(region, admin, 
     if "public/policies" not in admin("namespaces", "list", "public").split():
         admin("namespaces", "create", "public/policies")
         admin("topics", "create", "public/policies/a")
+        # After a minute, an inactive topic would be deleted with its policies.
+        admin("topics", "create-subscription", "public/policies/a", "--subscription", "keeper")
     verbs = set(re.findall(r"^  ([a-z-]+)", admin(noun, "--help"), re.MULTILINE))
     policies = sorted(verb[4:] for verb in verbs if verb.startswith("set-") and "remove-" + verb[4:] in verbs)
     assert len(policies) > 20 and {"retention", "message-ttl", "backlog-quota", "inactive-topic-policies"} <= set(
