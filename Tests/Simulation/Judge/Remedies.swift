@@ -121,7 +121,21 @@ final class Remedies: @unchecked Sendable {
     case .restartElections:
       try await commands.disableElections()
       try await commands.enableElections()
-    case .consumeBacklog: for topic in workload.topics { try await workload.reader(of: topic).consume(count: .max) }
+    case .consumeBacklog:
+      for topic in workload.topics {
+        try await workload.reader(of: topic).consume(count: .max)
+        try await deleteAdoptedSubscriptions(of: topic)
+      }
+    }
+  }
+
+  /// The manual says to delete them once the recovered messages are consumed.
+  private func deleteAdoptedSubscriptions(of topic: TopicName) async throws {
+    let path: String = AdminClient.path(of: topic)
+    try await commands.run("delete the adopted subscriptions of \(topic.localName)") { [self] _ in
+      let client: AdminClient = try commands.client(of: sites.active.name)
+      let names: [String] = try await client.get(path + "/subscriptions")
+      for name in names where name.hasPrefix("adopted-") { _ = try await client.delete("\(path)/subscription/\(name)") }
     }
   }
 
