@@ -473,13 +473,12 @@ import Transport
 
   @Test func withoutAServerCallsEndInTimeAndSaySo() async throws {
     try await EtcdServer.with { server in
-      // It is up when this returns.
-      try await closing(try await open([server.port])) { _ in }
+      // It is up when this returns. A busy disk can take longer for a write than the next store waits.
+      try await closing(try await open([server.port])) { store in _ = try await store.put("/a", [1]) }
       try await closing(
         try await open([server.port], operationTimeout: .seconds(1), attemptTimeout: .milliseconds(300))
       ) {
         store in
-        try await store.put("/a", [1])
         server.stop()
         await #expect(throws: MetadataError.self) { try await store.get("/a") }
         await #expect(throws: MetadataError.self) { try await store.put("/a", [2]) }
