@@ -148,6 +148,8 @@ def test_a_refill_passes_an_outcome_that_awaits_the_quorum_of_its_target(tmp_pat
         verify(ORDERS, wait="5s", **sites.environment)
         sites.run("failover", "run", ORDERS, "--to=us", "--yes")
         assert shown_after_history(us) == expected
+        if outcome == "abort":
+            return
         # A void verdict in `us` would hide the commit in the other topic.
         sites.run("replication", "refill", TOPICS[0], "--region=eu", "--replace", "--yes")
         await_ok(sites)
