@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import MeshHealth
+import Statistics
 
 /// Does what findings and interrupted commands tell the operator to do.
 final class Remedies: @unchecked Sendable {
@@ -124,18 +125,27 @@ final class Remedies: @unchecked Sendable {
     case .consumeBacklog:
       for topic in workload.topics {
         try await workload.reader(of: topic).consume(count: .max)
-        try await deleteAdoptedSubscriptions(of: topic)
+        try await finishAdoption(of: topic)
       }
     }
   }
 
-  /// The manual says to delete them once the recovered messages are consumed.
-  private func deleteAdoptedSubscriptions(of topic: TopicName) async throws {
+  /// The manual says to delete its subscription once the recovered messages are consumed, and to give up those that the active
+  /// region has consumed and trimmed by resetting the cursor to where it is.
+  private func finishAdoption(of topic: TopicName) async throws {
     let path: String = AdminClient.path(of: topic)
-    try await commands.run("delete the adopted subscriptions of \(topic.localName)") { [self] _ in
+    try await commands.run("finish an adoption in \(topic.localName)") { [self] _ in
       let client: AdminClient = try commands.client(of: sites.active.name)
+      let stats: TopicInternalStats = try await client.get(path + "/internalStats")
       let names: [String] = try await client.get(path + "/subscriptions")
-      for name in names where name.hasPrefix("adopted-") { _ = try await client.delete("\(path)/subscription/\(name)") }
+      for name in names where name.hasPrefix("adopted-") {
+        _ = try await client.delete("\(path)/subscription/\(name)")
+        let done: [Int64] =
+          stats.cursors[Mix.subscription]?.markDeletePosition?.split(separator: ":").compactMap { Int64($0) } ?? []
+        guard done.count == 2 else { continue }
+        _ = try await client.post(
+          "\(path)/subscription/\(Mix.subscription)/resetcursor", ["ledgerId": done[0], "entryId": done[1] + 1])
+      }
     }
   }
 
