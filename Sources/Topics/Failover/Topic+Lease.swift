@@ -18,6 +18,8 @@ extension Topic {
     // A closing topic still releases receipts.
     quorum?.leaseChanged()
     guard state != .closed else { return }
+    // What a standby has confirmed without a vote counts once it has one again.
+    if lease.terms.needsLease, lease.terms.permit == nil { inbound.repeatWatermarks() }
     if lease.terms.needsLease != log.hasLeaseMark {
       Task(on: eventLoop) { await logger.attempt("save the topic's required features") { try await saveLeaseMark() } }
     }

@@ -85,7 +85,9 @@ final class TopicQuorum: @unchecked Sendable {
       gate.update(progress, head: topic.writer.position, now: now)
       audit.update(progress)
       // Only a stream tells what the region has promised.
-      if gate.copies.fence?.permit != nil, progress.promised == nil, gate.holdingSince != nil { replicator.wake() }
+      if let permit = gate.copies.fence?.permit, progress.promised ?? .max > permit.term, gate.holdingSince != nil {
+        replicator.wake()
+      }
       if let position = gate.awaitedVouch, position > progress.vouched.through { replicator.wake() }
     }
     release()

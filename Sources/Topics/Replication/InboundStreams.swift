@@ -139,11 +139,15 @@ package struct InboundStreams: Sendable {
   /// Whether `region` reported that it has nothing more to send, over a connection that is still open.
   func isComplete(_ region: String) -> Bool { state.complete[region]?.isEnded == false }
 
-  /// Repeats the watermarks if the topic vouches anew, because the senders may wait for nothing else.
   func vouch(_ new: Vouch) {
     guard exchange(&topic.replicators.vouch, with: new) != new, new != .withheld,
       topic.configuration.transactionCoordinatorEnabled
     else { return }
+    repeatWatermarks()
+  }
+
+  /// Receipts carry the vouch and the promised term. A sender that waits for a change of those may have nothing more to send.
+  func repeatWatermarks() {
     for (origin, stream) in state.streams.sorted(by: { $0.value.id < $1.value.id }) where !stream.isClosed {
       let stamp: OriginStamp = topic.writer.origins.stamp(origin)
       if stamp.ledgerID >= 0 { stream.announce(.watermark(sequenceID: 0, stamp)) }
