@@ -319,6 +319,29 @@ def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
             assert_backlog(drill, drill.await_failover(), "t", range(31))
 
 
+def test_a_refill_reports_a_fresh_discard_in_a_copy_without_retention(voters):
+    with AutoDrill(voters, "unkept", options=None) as drill:
+        drill.cli("failover run", "--to=us --yes")
+        publish(drill, "t", range(30))
+        eventually(lambda: backlog(drill, "eu") == 30, TIMEOUT)
+        topic = f"persistent/{drill.namespace}/t"
+        none = {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0}
+        voters.eu.admin("POST", f"namespaces/{drill.namespace}/retention", none)
+
+        def is_trimmed():
+            voters.eu.admin("PUT", f"{topic}/unload")
+            voters.eu.admin("DELETE", f"{topic}/truncate")
+            return voters.eu.admin("GET", f"{topic}/internalStats")["numberOfEntries"] == 0
+
+        eventually(is_trimmed, TIMEOUT, 1)
+        failure = drill.cli("replication refill", "--region=eu --yes", code=1)
+        assert "eu has discarded a backlog" in failure and "--replace" in failure
+        voters.run("replication", "refill", f"{drill.namespace}/t", "--region=eu", "--replace", "--yes")
+        drill.cli("replication refill", "--region=eu --yes")
+        drill.cli("failover run", "--to=eu --yes")
+        assert_backlog(drill, "eu", "t", range(30))
+
+
 def test_a_fresh_discard_stops_a_first_failover(voters):
     with AutoDrill(voters, "first", options=None) as drill:
         publish(drill, "t", range(30))

@@ -18,16 +18,21 @@ extension FailoverMesh {
     let sources: [RegionClient] = states.filter { $0.value.destinations.contains(target) }.keys.sorted().compactMap {
       self[$0]?.client
     }
-    return await sources.concurrentMap { source -> PlanCheck in
-      let problem: String?
-      do {
-        let answer: AdminClient.Response = try await source.client.send(
-          "POST", AdminPath.copy(of: namespace, "audit"), query: ["to": target], body: nil)
-        problem = try (source.decode(answer.body) as CopyCheck).problem
-      } catch {
-        problem = (error as? AdminClientError)?.status == 404 ? "\(source.name) runs an earlier release" : "\(error)"
-      }
-      return PlanCheck(subject: "that \(target) has what it confirmed to \(source.name)", reason: problem, findings: [])
+    return await sources.concurrentMap { await $0.audit(namespace, in: target) }
+  }
+}
+
+extension RegionClient {
+  /// Compares this region's topics with the target's now. The target stores what it finds.
+  func audit(_ namespace: NamespaceName, in target: String) async -> PlanCheck {
+    let problem: String?
+    do {
+      let answer: AdminClient.Response = try await client.send(
+        "POST", AdminPath.copy(of: namespace, "audit"), query: ["to": target], body: nil)
+      problem = try (decode(answer.body) as CopyCheck).problem
+    } catch {
+      problem = (error as? AdminClientError)?.status == 404 ? "\(name) runs an earlier release" : "\(error)"
     }
+    return PlanCheck(subject: "that \(target) has what it confirmed to \(name)", reason: problem, findings: [])
   }
 }

@@ -2,6 +2,7 @@ import AdminClient
 import Catalog
 import EventLoops
 import Failover
+import MeshHealth
 import Verification
 
 /// Puts the target of a refill in doubt, and afterwards compares its messages with those of the sources (R23).
@@ -14,6 +15,8 @@ struct RefillCheck {
   private(set) var notes: [String] = []
   /// The sources that have lost their own messages, which no other source sends for them.
   private var incompleteOrigins: Set<String> = []
+  /// Whether the comparison has left out messages that a region's retention no longer has to keep.
+  private var hasTrimmed: Bool = false
 
   init(request: RefillRequest, proposal: RefillRequest.Proposal) { (self.request, self.proposal) = (request, proposal) }
 
@@ -42,7 +45,7 @@ struct RefillCheck {
         "\(target) still has findings that this refill has not repaired; see `meridian lag \(request.namespace)`")
     }
     let outdated: [String] = keys.lines(refilling: request.namespace)
-    guard !missing.isEmpty else { return outdated }
+    guard !missing.isEmpty else { return try await discardedBacklogs() + outdated }
     let topics: [String] = Dictionary(grouping: missing, by: \.topic).sorted { $0.key < $1.key }.map { topic, all in
       "  \(topic): \(all.map(\.messages).reduce(0, +)) that \(all[0].first.heldBy) has"
     }
@@ -66,6 +69,21 @@ struct RefillCheck {
       ] + outdated
   }
 
+  /// Only the audit can tell whether a source's consumers still need what a kept copy has trimmed.
+  private mutating func discardedBacklogs() async throws -> [String] {
+    guard hasTrimmed, request.topic == nil, proposal.plan.topics.contains(where: { $0.target?.isUnused == false }),
+      let region = proposal.regions.first(where: { $0.name == target })
+    else { return [] }
+    for source in proposal.regions where source.name != target {
+      let check: PlanCheck = await source.audit(request.namespace, in: target)
+      if let reason = check.reason { notes.append("Not checked: \(check.subject) (\(reason))") }
+    }
+    let state: FailoverState = try await region.get(AdminPath.failover(request.namespace))
+    let health: CopyHealth? = CopyHealth(state.copy, of: request.namespace, in: target, isActive: false)
+    guard let findings = health?.discardedBacklogs, !findings.isEmpty else { return [] }
+    return ["the refill has ended, but history cannot be inserted into a copy:"] + findings.flatMap(\.lines)
+  }
+
   private mutating func compare() async throws -> ([VerifyReport.Difference], OutdatedKeys) {
     var sites: [String: any VerifySite] = [:]
     for region in proposal.regions {
@@ -81,6 +99,7 @@ struct RefillCheck {
         "failed to compare \(failure.topic?.description ?? "the topics") in \(failure.region ?? target): \(failure.reason)"
       )
     }
+    hasTrimmed = report.outside.beyondRetention > 0
     let state: FailoverState? = try await proposal.regions.first?.get(AdminPath.failover(request.namespace))
     notes = report.notCompared.filter { $0.region == target }.prefix(Self.mostListed).map {
       "\($0.topic?.description ?? target) was not fully compared: \($0.reason)"
