@@ -149,9 +149,11 @@ def test_a_refill_passes_an_outcome_that_awaits_the_quorum_of_its_target(tmp_pat
         sites.run("failover", "run", ORDERS, "--to=us", "--yes")
         assert shown_after_history(us) == expected
         if outcome == "abort":
-            return
+            # `--replace` refuses, because `us` lacks its own aborted last message. The manual says to delete the copy.
+            eu.admin("DELETE", TOPICS[0].replace("://", "/") + "?force=true")
         # A void verdict in `us` would hide the commit in the other topic.
-        sites.run("replication", "refill", TOPICS[0], "--region=eu", "--replace", "--yes")
+        flags = ["--replace"] if outcome == "commit" else []
+        sites.run("replication", "refill", TOPICS[0], "--region=eu", *flags, "--yes")
         await_ok(sites)
         sites.run("failover", "run", ORDERS, "--to=eu", "--yes")
         assert shown_after_history(eu) == expected
