@@ -30,7 +30,8 @@ struct RelayInbox {
   ) -> RelayAcceptance? {
     guard offer.after == streams.watermark, rules.accepts(offer.origin, from: relay),
       let acceptance = acceptance(of: offer, from: relay, rules),
-      arbiters[offer.origin, default: RelayArbiter()].choose(relay, streams, now: now)
+      arbiters[offer.origin, default: RelayArbiter()].choose(
+        relay, isOrigin: relay == offer.origin.region, streams, now: now)
     else { return nil }
     // A repeated attempt keeps the time, which identifies the record.
     let earlier: ReplicationGap? = gaps[offer.origin].flatMap { $0.contains(acceptance.passing.predecessor) ? $0 : nil }
@@ -51,7 +52,7 @@ struct RelayInbox {
     let others: [String] = order.sources.filter { $0 != relay }
     let rivals: [RelayOffer] = others.flatMap { offers[$0]?.offers ?? [] }.filter { $0.origin == offer.origin }
     guard others.allSatisfy({ offers[$0]?.orderID == order.id }),
-      let passage = RelayArbiter.passage(for: offer, others: rivals)
+      let passage = RelayArbiter.passage(for: offer, isOrigin: relay == offer.origin.region, others: rivals)
     else {
       awaited.formUnion(others)
       return nil

@@ -248,6 +248,20 @@ private struct Lane {
     #expect(chosen == [false, false, false, false, true])
   }
 
+  @Test func anOriginWithRestoredEntriesComesBeforeARelay() {
+    var arbiter = RelayArbiter()
+    let chosen = [("ap", 0), ("us", 100), ("ap", 1550)].map {
+      arbiter.choose($0, isOrigin: $0 == "us", .init(watermark: at($1 / 1000), expectsDirect: true), now: time($1))
+    }
+    #expect(chosen == [false, true, false])
+    let offer = RelayOffer(origin: Lane.us, after: at(0), kind: .afterBarrier, entries: [at(2)])
+    let passes = [(true, 2), (true, 1), (false, 2)].map { isOrigin, first in
+      let rival = RelayOffer(origin: Lane.us, after: at(0), kind: .next, entries: [at(Int64(first))])
+      return RelayArbiter.passage(for: offer, isOrigin: isOrigin, others: [rival]) != nil
+    }
+    #expect(passes == [true, false, false])
+  }
+
   @Test func ofTwoRelaysOneIsChosen() {
     var arbiter = RelayArbiter()
     let chosen = ["ap", "sa"].map { arbiter.choose($0, .init(watermark: at(1)), now: time(0)) }

@@ -31,13 +31,14 @@ struct RelayArbiter: Sendable {
   init(carrier: String? = nil) { self.carrier = carrier }
 
   /// Whether `relay`, which has the entry after the watermark, is to open a stream.
-  mutating func choose(_ relay: String, _ streams: Streams, now: NIODeadline) -> Bool {
+  /// - Parameter isOrigin: it offers its own restored entries. If it had to wait too, a relay that lacks some could come first.
+  mutating func choose(_ relay: String, isOrigin: Bool = false, _ streams: Streams, now: NIODeadline) -> Bool {
     if streams.isLimited, streams.relay.map({ $0 != relay }) ?? streams.hasDirect { return false }
     if stall?.watermark != streams.watermark { stall = (streams.watermark, now) }
     if now > takeovers.last + Self.memory { takeovers.count = 0 }
     let rival: String? = chosen.flatMap { now - $0.at < .seconds(5) ? $0.region : nil } ?? streams.relay
     let isTaken: Bool = rival.map { $0 != relay } ?? (streams.hasDirect && carrier == nil)
-    if isTaken || rival == nil && streams.expectsDirect && carrier == nil {
+    if isTaken || rival == nil && streams.expectsDirect && carrier == nil && !isOrigin {
       // A stream that is merely slow would otherwise be replaced before each large entry has arrived.
       let doublings: Int = isTaken ? min(6, max(0, takeovers.count - 2)) : 0
       guard let stall, now - stall.since >= .nanoseconds(Self.patience.nanoseconds << doublings) else { return false }
@@ -61,10 +62,12 @@ struct RelayArbiter: Sendable {
   /// Lets an offer pass its barrier if no other source has an earlier entry.
   ///
   /// - Parameter others: the latest offers of the other sources that hold entries of the origin.
-  static func passage(for offer: RelayOffer, others: [RelayOffer]) -> RelayAcceptance? {
+  static func passage(for offer: RelayOffer, isOrigin: Bool = false, others: [RelayOffer]) -> RelayAcceptance? {
     guard let next = offer.entries.first, var through = offer.entries.last, next > offer.after else { return nil }
     let held: Set<Position> = Set(offer.entries)
     for other in others {
+      // A relay that starts at the same entry may lack later ones that the origin has got back.
+      if isOrigin, offer.kind == .afterBarrier, other.kind == .next, other.entries.first == next { continue }
       guard other.after <= offer.after, other.kind != .busy, other.kind != .next else { return nil }
       guard other.kind != .nothing else { continue }
       guard let first = other.entries.first, let last = other.entries.last, first >= next else { return nil }
