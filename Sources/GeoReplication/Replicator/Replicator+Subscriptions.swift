@@ -7,6 +7,7 @@ extension Replicator: SubscriptionTransport {
   var reportRoute: ReportRoute {
     guard let stream, state.stage.flow != nil else {
       if link.status.isUp, link.remoteIncarnation == nil { return .pulsar }
+      if state.isCopyDeleted { return .deleted }
       return .closed(reason: state.reason.isEmpty ? nil : state.reason)
     }
     guard stream.mode == .watermark else { return .pulsar }

@@ -7,6 +7,8 @@ package enum ReportRoute: Hashable, Sendable {
   case open(maxBytes: Int)
   /// There is no stream; the reason is nil unless something has failed.
   case closed(reason: String?)
+  /// The region no longer has the topic. Once it is created again, its stream reports everything.
+  case deleted
   /// The region runs an earlier release.
   case unsupported
   /// Apache Pulsar uses markers instead.

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import Broker
+@testable import Topics
 
 /// Deleting a topic in one region after the other.
 @Suite(.oneCore, .virtualTime) struct LocalDeletionTests {
@@ -24,6 +25,26 @@ import Testing
         try await pause(for: .seconds(5))
       }
       for region in mesh.regions { #expect(try await !region.broker.catalog.exists(copy.name), "\(region.name)") }
+    }
+  }
+
+  @Test func noReportsAreOwedToADeletedCopyUntilItIsCreatedAgain() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      let copy = try SubscriptionCopy(mesh["us"])
+      try await copy.subscribe(at: .earliest)
+      func staleness() async throws -> [Double?] {
+        try await mesh["us"].broker.topics.existingTopic(copy.name).perform {
+          $0.subscriptionSync.copies(in: "eu").map(\.staleSeconds)
+        }
+      }
+      await eventually { try await staleness() == [0] }
+      try await mesh["eu"].broker.deleter.deleteTopic(copy.name, force: true)
+      try await mesh["us"].broker.operations.unloadTopic(copy.name)
+      await eventually { try await staleness().isEmpty }
+      let topic = try await mesh["us"].broker.topics.existingTopic(copy.name)
+      await eventually { await topic.perform { $0.subscriptionSync.isQuiet(except: []) } }
+      try await TestProducer("app", to: copy.name, in: mesh["us"]).send(1)
+      await eventually { try await staleness() == [0] }
     }
   }
 
