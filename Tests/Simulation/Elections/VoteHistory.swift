@@ -10,6 +10,8 @@ import PulsarWire
 final class VoteHistory {
   /// The newest mandate that any voter has stored.
   private(set) var latest: NamespaceMandate?
+  /// Whether every voter has deleted ``latest``. Voters whose disks are restored can then reach its version again.
+  private var isForgotten: Bool = false
   /// Whether there is a cause for another region to become active.
   var allowsMove: Bool = true { didSet { if !allowsMove { winners = [] } } }
   /// While a clock is stopped, two regions may serve.
@@ -58,6 +60,7 @@ final class VoteHistory {
     note("VOTE of \(voter.name): \(vote?.summary ?? "deleted")")
     guard let vote else {
       if before?.mandate.isDisabled == false { witness.report("votes", "\(voter.name) deletes a vote that is in use") }
+      if votes.isEmpty { isForgotten = true }
       return
     }
     // Any broker may record that its region has lost the vote.
@@ -70,7 +73,7 @@ final class VoteHistory {
     if plot.isObserving, let before, vote.promised != before.promised || vote.mandate.needsLease {
       witness.report("observing", "\(voter.name) changes its vote to \(vote.summary)")
     }
-    if let latest, vote.mandate.version == latest.version, vote.mandate != latest {
+    if let latest, !isForgotten, vote.mandate.version == latest.version, vote.mandate != latest {
       witness.report("votes", "\(voter.name) stores another mandate under the same version: \(vote.summary)")
     }
     if vote.mandate.holder == voter.name, vote.mandate.takeover != nil { winners.insert(voter.name) }
@@ -78,7 +81,7 @@ final class VoteHistory {
     if let latest, vote.mandate.holder != latest.holder, !allowsMove {
       witness.report("no cause", "\(vote.mandate.holder) is elected instead of \(latest.holder)")
     }
-    latest = vote.mandate
+    (latest, isForgotten) = (vote.mandate, false)
     checkNoLoss()
   }
 
