@@ -141,9 +141,12 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
 
   // MARK: Work
 
-  var isBusy: Bool { timer != nil || !changed.isEmpty || !maintained.isEmpty }
+  /// Whether every other region has saved all acknowledgements and deletions, and there is no problem to report.
+  func isQuiet(except excused: Set<String>) -> Bool {
+    guard let topic, timer == nil, changed.isEmpty, maintained.isEmpty else { return false }
+    return topic.subscriptionSync.reportRegions.subtracting(excused).allSatisfy(isSettled)
+  }
 
-  /// Whether the region has saved all acknowledgements and deletions, and there is no problem to report.
   func isSettled(in region: String) -> Bool {
     tombstones.unconfirmed(by: region).isEmpty
       && replicas.allSatisfy { $0.replica.reporter.isSettled($0.subscription, in: region) }

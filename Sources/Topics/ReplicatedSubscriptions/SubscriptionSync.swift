@@ -24,12 +24,11 @@ package struct SubscriptionSync: Sendable {
 
   /// Whether nothing depends on the topic staying loaded, apart from the copies in the `excused` regions.
   func isQuiet(except excused: Set<String>) -> Bool {
-    state.markers == nil && state.host?.isBusy != true
-      && !topic.sharedPolicies.value.plan.remoteClusters.contains { !excused.contains($0) && owesReports(to: $0) }
+    state.markers == nil && state.host?.isQuiet(except: excused) != false
   }
 
   func owesReports(to region: String) -> Bool {
-    state.host?.isSettled(in: region) == false && reportRegions.contains(region) && reportRoute(to: region) != .deleted
+    state.host?.isSettled(in: region) == false && reportRegions.contains(region)
   }
 
   func entriesAppended() { topic.syncState.host?.entriesAppended() }
@@ -247,7 +246,6 @@ package struct SubscriptionSync: Sendable {
     if let copy = state.markers?.copy(of: subscription.name, in: region) { return copy }
     switch reportRoute(to: region) {
     case .pulsar: return SubscriptionCopyStats(subscription: subscription.name, region: region)
-    case .deleted: return nil
     case .unsupported: stats.problem = "\(region) runs a release without replicated subscriptions"
     case .closed(let reason?) where stats.staleSeconds != 0 && !stats.wouldSkip: stats.problem = reason
     case .open, .closed, nil: break

@@ -67,7 +67,12 @@ struct RelayArbiter: Sendable {
     let held: Set<Position> = Set(offer.entries)
     for other in others {
       // A relay that starts at the same entry may lack later ones that the origin has got back.
-      if isOrigin, offer.kind == .afterBarrier, other.kind == .next, other.entries.first == next { continue }
+      if isOrigin, offer.kind == .afterBarrier, other.kind == .next, other.after <= offer.after,
+        other.entries.first == next
+      {
+        through = next
+        continue
+      }
       guard other.after <= offer.after, other.kind != .busy, other.kind != .next else { return nil }
       guard other.kind != .nothing else { continue }
       guard let first = other.entries.first, let last = other.entries.last, first >= next else { return nil }
