@@ -347,7 +347,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
       position = Position(ledgerID: watermark.ledgerID, entryID: watermark.entryID)
       if stream.carriesTransactions { confirmations.note(Vouch(rawValue: receipt.vouch), through: position) }
       // A receipt that overtakes the answer to the opening has no term.
-      if state.stage.flow != nil {
+      if state.stage.flow != nil || receipt.promised != 0 {
         stream.notePromise(receipt.promised)
         confirmations.confirmed(through: position, promised: stream.promised)
       }

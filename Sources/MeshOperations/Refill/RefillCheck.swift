@@ -74,7 +74,8 @@ struct RefillCheck {
     guard hasTrimmed, request.topic == nil, proposal.plan.topics.contains(where: { $0.target?.isUnused == false }),
       let region = proposal.regions.first(where: { $0.name == target })
     else { return [] }
-    for source in proposal.regions where source.name != target {
+    for source in proposal.regions
+    where proposal.plan.topics.contains(where: { $0.sources[source.name]?.destinations.contains(target) == true }) {
       let check: PlanCheck = await source.audit(request.namespace, in: target)
       if let reason = check.reason { notes.append("Not checked: \(check.subject) (\(reason))") }
     }
