@@ -342,6 +342,27 @@ def test_a_refill_reports_a_fresh_discard_in_a_copy_without_retention(voters):
         assert_backlog(drill, "eu", "t", range(30))
 
 
+@pytest.mark.parametrize("is_standby", [False, True])
+def test_a_failover_restores_the_subscription_of_an_empty_topic_that_its_target_has_deleted(voters, is_standby):
+    def is_loaded(region):
+        return f"persistent://{drill.namespace}/" in json.dumps(voters[region].admin("GET", "broker-stats/topics"))
+
+    with AutoDrill(voters, "emptied", options=None) as drill:
+        topic = f"persistent/{drill.namespace}/t"
+        if is_standby:
+            drill.cli("failover run", "--to=us --yes")
+        publish(drill, "t", [])
+        eventually(lambda: voters.eu.admin("GET", f"{topic}/subscriptions") == ["work"], TIMEOUT)
+        eventually(lambda: not is_loaded("us") and not is_loaded("eu"), TIMEOUT, what="the topic is unloaded")
+        voters.eu.admin("DELETE", f"{topic}?force=true")
+        if not is_standby:
+            voters.us.admin("GET", f"{topic}/internalStats")
+            lag = ("lag", "--subs", f"--namespace={drill.namespace}")
+            eventually(lambda: "eu no longer has the topic" in voters.run(*lag, code=None), TIMEOUT)
+        drill.cli("failover run", "--to=eu --yes --ignore-problems" if not is_standby else "--to=eu --yes")
+        assert voters.eu.admin("GET", f"{topic}/subscriptions") == ["work"]
+
+
 def test_a_fresh_discard_stops_a_first_failover(voters):
     with AutoDrill(voters, "first", options=None) as drill:
         publish(drill, "t", range(30))

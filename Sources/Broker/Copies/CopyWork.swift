@@ -112,6 +112,7 @@ package struct CopyWork: Codable, Sendable {
     {
       result.shortfall = nil
     }
+    if result.shortfall == nil, rules.lacksSubscribedTopic { result.needsStreams = true }
     for subscription in rules.exposedSubscriptions where result.shortfall == nil {
       let hasDiscarded: Bool? = try await own?.hasDiscarded(subscription)
       if hasDiscarded == nil { result.isUnsure = true }

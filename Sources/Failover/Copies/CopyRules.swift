@@ -97,6 +97,9 @@ package struct CopyRules {
   /// Whether the other region should open its streams, which send what is missing or record a gap.
   package var needsStreams: Bool { (own != nil || record.isRestored) && (isBehind || lacksSubscription) }
 
+  /// Whether a standby without the topic would lose replicated subscriptions. If it lacks no message, a stream repairs that.
+  package var lacksSubscribedTopic: Bool { own == nil && lacksSubscription && !theirs.allowsDeletion }
+
   /// A warning that lasts as long as its messages.
   package var disorder: Shortfall? {
     let times: [Int64?] = [theirs.unjudgedAtMs, own?.appliedUnjudgedAtMs]

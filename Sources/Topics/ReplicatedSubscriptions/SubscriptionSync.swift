@@ -246,6 +246,11 @@ package struct SubscriptionSync: Sendable {
     if let copy = state.markers?.copy(of: subscription.name, in: region) { return copy }
     switch reportRoute(to: region) {
     case .pulsar: return SubscriptionCopyStats(subscription: subscription.name, region: region)
+    case .deleted:
+      // Waiting would not help, so the staleness must not grow.
+      stats.staleSeconds = 0
+      stats.problem =
+        "\(region) no longer has the topic. Connect a client to create it again, or delete it in \(topic.localCluster) too"
     case .unsupported: stats.problem = "\(region) runs a release without replicated subscriptions"
     case .closed(let reason?) where stats.staleSeconds != 0 && !stats.wouldSkip: stats.problem = reason
     case .open, .closed, nil: break

@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Statistics
 import TestSupport
 import Testing
 
@@ -28,23 +29,26 @@ import Testing
     }
   }
 
-  @Test func noReportsAreOwedToADeletedCopyUntilItIsCreatedAgain() async throws {
+  @Test func aSubscriptionReportsADeletedCopyUntilItIsCreatedAgain() async throws {
     try await GeoMesh.with(["us-eu"], relays: false) { mesh in
       let copy = try SubscriptionCopy(mesh["us"])
       try await copy.subscribe(at: .earliest)
-      func staleness() async throws -> [Double?] {
+      func stats() async throws -> SubscriptionCopyStats? {
         try await mesh["us"].broker.topics.existingTopic(copy.name).perform {
-          $0.subscriptionSync.copies(in: "eu").map(\.staleSeconds)
+          $0.subscriptionSync.copies(in: "eu").first
         }
       }
-      await eventually { try await staleness() == [0] }
+      await eventually { try await stats()?.staleSeconds == 0 }
       try await mesh["eu"].broker.deleter.deleteTopic(copy.name, force: true)
       try await mesh["us"].broker.operations.unloadTopic(copy.name)
-      await eventually { try await staleness().isEmpty }
+      await eventually { try await stats()?.problem?.hasPrefix("eu no longer has the topic") == true }
+      try await pause(for: .seconds(30))
+      #expect(try await stats()?.staleSeconds == 0)
+      // An unloaded topic would count as copied, and a failover would not create it.
       let topic = try await mesh["us"].broker.topics.existingTopic(copy.name)
-      await eventually { await topic.perform { $0.subscriptionSync.isQuiet(except: []) } }
+      #expect(await !topic.perform { $0.subscriptionSync.isQuiet(except: []) })
       try await TestProducer("app", to: copy.name, in: mesh["us"]).send(1)
-      await eventually { try await staleness() == [0] }
+      await eventually { try await stats().map { $0.problem == nil && $0.staleSeconds == 0 } == true }
     }
   }
 

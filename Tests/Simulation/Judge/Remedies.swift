@@ -13,7 +13,7 @@ final class Remedies: @unchecked Sendable {
     case resume(from: String, to: String)
     case rebuild(String)
     case abandonRestore(String)
-    case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog, storeAddress
+    case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog, storeAddress, useForeignTopic
   }
 
   private let sites: Deployment
@@ -99,6 +99,8 @@ final class Remedies: @unchecked Sendable {
     case _ where says("auto disable"): return [.restartElections]
     case _ where says("auto enable"): return [.enableElections]
     case _ where says("would skip"): return [.consumeBacklog]
+    // A restore can remove an unused topic, which only an active region creates again.
+    case _ where says("not following") && workload.topics.contains(Mix.foreignTopic): return [.useForeignTopic]
     default: return []
     }
   }
@@ -122,6 +124,7 @@ final class Remedies: @unchecked Sendable {
     case .restartElections:
       try await commands.disableElections()
       try await commands.enableElections()
+    case .useForeignTopic: try await workload.reader(of: Mix.foreignTopic).consume(count: 0)
     case .consumeBacklog:
       for topic in workload.topics {
         try await workload.reader(of: topic).consume(count: .max)
