@@ -15,6 +15,8 @@ struct RefillCheck {
   private(set) var notes: [String] = []
   /// The sources that have lost their own messages, which no other source sends for them.
   private var incompleteOrigins: Set<String> = []
+  /// The other sources that lack some of the same origins' messages. The first source that offers an entry sends it.
+  private var incompleteSenders: Set<String> = []
   /// Whether the comparison has left out messages that a region's retention no longer has to keep.
   private var hasTrimmed: Bool = false
 
@@ -54,6 +56,9 @@ struct RefillCheck {
     lines += topics.prefix(Self.mostListed) + rest
     lines += incompleteOrigins.sorted().map {
       "\($0) lacks messages that it published, and so could not send them. Replace the copy in \($0) first."
+    }
+    lines += incompleteSenders.subtracting(incompleteOrigins).sorted().map {
+      "\($0) lacks messages too, and may have been the sender. Add --without \($0), and then replace the copy in \($0) too."
     }
     if proposal.plan.order.voidTransactions != nil, missing.contains(where: { $0.kind == .void }) {
       lines.append(
@@ -123,6 +128,12 @@ struct RefillCheck {
         && isOwed(one, isShownByActive: active != nil && one.messages > alsoHidden, willArrive: !isLostByOrigin(one))
     }
     incompleteOrigins = Set(owed.filter(isLostByOrigin).map(\.origin.region))
+    let lacking: [TopicName: [VerifyReport.Difference]] = Dictionary(
+      grouping: report.differences.filter { $0.region != target && $0.kind == .missing }, by: \.topic)
+    for one in owed where one.kind == .missing && (earlier.contains(one.origin) || one.origin.region == target) {
+      let others: [VerifyReport.Difference] = lacking[one.topic, default: []].filter { $0.origin == one.origin }
+      incompleteSenders.formUnion(others.map(\.region).filter { $0 != one.first.heldBy })
+    }
     var keys = OutdatedKeys(in: proposal.plan, among: owed)
     if state?.home.region == nil {
       keys.addOverruled(among: report.differences.filter { !mayHaveVoidOutput($0.topic) })

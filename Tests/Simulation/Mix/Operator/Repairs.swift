@@ -139,6 +139,11 @@ final class Repairs: @unchecked Sendable {
     defer { if sites.home.isActive(region) { workload.restartReaders(of: topic) } }
     do {
       try await run(request, in: region)
+    } catch let error where "\(error)".contains("may have been the sender") {
+      request.omitted = sites.members.filter { "\(error)".contains("Add --without \($0),") }
+      try await run(request, in: region)
+      let senders: [String] = exchange(&request.omitted, with: [])
+      for sender in senders { try await run(request, in: sender) }
     } catch let error where "\(error)".contains("each have some that the other lacks") {
       request.options.allowsLoss = true
       try await run(request, in: region, hasSavedCopy: true)
