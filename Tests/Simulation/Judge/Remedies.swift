@@ -21,6 +21,7 @@ final class Remedies: @unchecked Sendable {
   private let repairs: Repairs
   private let workload: Workload
   private var applied: Set<Remedy> = []
+  private var adopted: Set<TopicName> = []
 
   init(_ sites: Deployment, _ commands: Commands, _ repairs: Repairs, _ workload: Workload) {
     (self.sites, self.commands, self.repairs, self.workload) = (sites, commands, repairs, workload)
@@ -133,21 +134,27 @@ final class Remedies: @unchecked Sendable {
     }
   }
 
-  /// The manual says to delete its subscription once the recovered messages are consumed, and to give up those that the active
-  /// region has consumed and trimmed by resetting the cursor to where it is.
+  /// The manual says to delete its subscription once the recovered messages are consumed, and to expire in a standby those that
+  /// the active region has consumed and trimmed.
   private func finishAdoption(of topic: TopicName) async throws {
     let path: String = AdminClient.path(of: topic)
     try await commands.run("finish an adoption in \(topic.localName)") { [self] _ in
-      let client: AdminClient = try commands.client(of: sites.active.name)
-      let stats: TopicInternalStats = try await client.get(path + "/internalStats")
-      let names: [String] = try await client.get(path + "/subscriptions")
+      let active: AdminClient = try commands.client(of: sites.active.name)
+      let names: [String] = try await active.get(path + "/subscriptions")
       for name in names where name.hasPrefix("adopted-") {
-        _ = try await client.delete("\(path)/subscription/\(name)")
-        let done: [Int64] =
-          stats.cursors[Mix.subscription]?.markDeletePosition?.split(separator: ":").compactMap { Int64($0) } ?? []
-        guard done.count == 2 else { continue }
+        _ = try await active.delete("\(path)/subscription/\(name)")
+        adopted.insert(topic)
+      }
+      for standby in sites.standbys where adopted.contains(topic) {
+        let client: AdminClient = try commands.client(of: standby.name)
+        let stats: TopicStats = try await client.get(path + "/stats")
+        let copy = stats.subscriptions[Mix.subscription]?.copies?.first {
+          $0.wouldSkip && $0.region == sites.active.name
+        }
+        let last: [Int64] = copy?.problem?.split { $0 == " " || $0 == ":" }.suffix(2).compactMap { Int64($0) } ?? []
+        guard last.count == 2 else { continue }
         _ = try await client.post(
-          "\(path)/subscription/\(Mix.subscription)/resetcursor", ["ledgerId": done[0], "entryId": done[1] + 1])
+          "\(path)/subscription/\(Mix.subscription)/expireMessages", ["ledgerId": last[0], "entryId": last[1]])
       }
     }
   }
