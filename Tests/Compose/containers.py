@@ -19,13 +19,13 @@ def call(*command, cwd=ROOT, env=None, codes=(0,), merged=False):
     return (ended.stdout + (ended.stderr if merged else "")).strip()
 
 
-def docker_objects(pattern):
+def docker_objects(pattern, networks=True):
     """The names of the containers, volumes and networks that match a regular expression."""
     listings = (
         ["ps", "-a", "--format={{.Names}}"],
         ["volume", "ls", "--format={{.Name}}"],
         ["network", "ls", "--format={{.Name}}"],
-    )
+    )[: None if networks else 2]
     return [name for listing in listings for name in call("docker", *listing, "-f", f"name={pattern}").split()]
 
 

@@ -123,7 +123,9 @@ class Sites:
 
 @contextlib.contextmanager
 def hosts(directory, names, kind=Sites):
-    assert not docker_objects("^meridian-(wan-)?site-"), "a site already exists, and this test would delete its data"
+    # A network has no data, and one that is stuck can remain from the previous test.
+    existing = docker_objects("^meridian-(wan-)?site-", networks=False)
+    assert not existing, "a site already exists, and this test would delete its data"
     # No container joins these networks. Their gateways are addresses of this machine that every container can reach.
     networks = {site: f"meridian-test-host-{site}-{os.getpid()}" for site in names}
     addresses = {}
