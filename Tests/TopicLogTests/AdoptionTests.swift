@@ -39,6 +39,26 @@ struct AdoptionTests {
     try await again.close()
   }
 
+  @Test("are read from a log that hides entries and has trimmed later ones")
+  func visibleBeforeTheTrimmedEntries() async throws {
+    let old = try await TopicLog.fake(ledgers, metadata)
+    let position = try await old.append("a")
+    try await old.close()
+    let trimmed = Position(ledgerID: position.ledgerID, entryID: 1)
+    let record = TopicRecord.with { $0.trimmedThrough = PositionRecord(trimmed) }
+    try await metadata.put("/topics/" + name, try record.encoded())
+    let ledger = TopicLog.AdoptedLedger(ledgerID: position.ledgerID, entries: 1, size: 3, createdAtMs: 1)
+    try await TopicLog.adopt([ledger], into: name, keptBy: "adopted", in: metadata)
+    let log = try await TopicLog.fake(ledgers, metadata)
+    try await log.on {
+      var properties: [String: Int64] = [:]
+      WithdrawnMessages.write(after: trimmed, through: .latest, epoch: 1, trimmedThrough: trimmed, into: &properties)
+      log.withdraw(WithdrawnMessages(properties: properties, trimmedThrough: trimmed))
+    }
+    #expect(try await log.visibleEntries(from: .earliest, maxEntries: 1, maxBytes: 100).map(\.position) == [position])
+    try await log.close()
+  }
+
   @Test("are not attached if the caller refuses a log that has trimmed later entries")
   func trimmedMeanwhile() async throws {
     let record = TopicRecord.with { $0.trimmedThrough = PositionRecord(Position(ledgerID: 6, entryID: 0)) }

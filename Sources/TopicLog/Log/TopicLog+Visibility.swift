@@ -41,7 +41,8 @@ extension TopicLog {
     let count: Int = min(maxEntries, max(1, Int(entryCount(from: from, through: lastVisible))))
     read(from: from, maxEntries: count, maxBytes: maxBytes, readAhead: readAhead) { [self] result in
       guard case .success(let entries) = result, !entries.isEmpty else { return completion(result) }
-      guard entries.label(at: 0).position <= trimmedThrough else { return completion(.success(filter(entries))) }
+      // Adopted entries can precede `trimmedThrough`.
+      if chain.contains(entries.label(at: 0).position) { return completion(.success(filter(entries))) }
       // Trimmed during the read, so it is no longer known which of them were aborted.
       readVisible(from: from, maxEntries: maxEntries, maxBytes: maxBytes, readAhead: readAhead, completion: completion)
     }
