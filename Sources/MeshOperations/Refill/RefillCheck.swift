@@ -58,7 +58,8 @@ struct RefillCheck {
       "\($0) lacks messages that it published, and so could not send them. Replace the copy in \($0) first."
     }
     lines += incompleteSenders.subtracting(incompleteOrigins).sorted().map {
-      "\($0) lacks messages too, and may have been the sender. Add --without \($0), and then replace the copy in \($0) too."
+      "\($0) lacks messages too, and may have been the sender. "
+        + "With --replace, add --without \($0), and then replace the copy in \($0) too."
     }
     if proposal.plan.order.voidTransactions != nil, missing.contains(where: { $0.kind == .void }) {
       lines.append(

@@ -140,7 +140,7 @@ final class Repairs: @unchecked Sendable {
     do {
       try await run(request, in: region)
     } catch let error where "\(error)".contains("may have been the sender") {
-      request.omitted = sites.members.filter { "\(error)".contains("Add --without \($0),") }
+      request.omitted = sites.members.filter { "\(error)".contains("add --without \($0),") }
       try await run(request, in: region)
       let senders: [String] = exchange(&request.omitted, with: [])
       for sender in senders { try await run(request, in: sender) }
