@@ -97,6 +97,27 @@ volumes_of() { # members...
   done
 }
 
+# Prints the members' volumes that the operator has created with options, as for another disk.
+placed_volumes() {
+  # shellcheck disable=SC2046
+  docker volume inspect -f '{{if .Options}}{{.Name}}{{end}}' $(volumes_of $(members) | sed "s/^/$(project "$region")_/") 2>/dev/null |
+    grep . || true
+}
+
+# Compose 1.29 refuses every command if a volume of its own has other options than its file.
+print_volumes() {
+  local volume prefix placed
+  prefix=$(project "$region")_ placed=$'\n'$(placed_volumes)$'\n'
+  # shellcheck disable=SC2046
+  for volume in $(volumes_of $(members)); do
+    if [[ $placed == *$'\n'"$prefix$volume"$'\n'* ]]; then
+      echo "  $volume: { external: true, name: \"$prefix$volume\" }"
+    else
+      echo "  $volume:"
+    fi
+  done
+}
+
 # Sets the variables that follow from the layout, and writes the Compose file of this host.
 apply_layout() {
   local entry='((etcd-[1-3]|bookie-[1-9][0-9]?|broker-[1-9]|proxy(-[2-9])?)(@[A-Za-z0-9][A-Za-z0-9.-]*)?,)' kind proxies
@@ -115,8 +136,7 @@ apply_layout() {
   export ETCD_URL ETCD_PEERS {ALL_,}PROXY_URLS CLI_{ADMIN,SERVICE}_URL MORE_CERT_NAMES CERT_ADDRESSES
   metrics_targets=$(for kind in "${kinds[@]}"; do listed "$kind=@ADDRESS@:@HTTP@" "$kind"; done | commas)
   metrics_targets=${metrics_targets//.$region.internal:8080/:8080}
-  # shellcheck disable=SC2046
-  SERVICES=$(print_services) VOLUMES=$(volumes_of $(members) | sed 's/.*/  &:/') DOCKER=$docker_dir awk '
+  SERVICES=$(print_services) VOLUMES=$(print_volumes) DOCKER=$docker_dir awk '
     NR == 1 { print "# site.sh generates this file from region.yaml and members.yaml." }
     /# ---- the fixed members/ { print ENVIRON[seen++ ? "VOLUMES" : "SERVICES"]; skips = 1 }
     (at = index($0, "\"ports/")) { $0 = substr($0, 1, at) ENVIRON["DOCKER"] "/" substr($0, at + 1) }

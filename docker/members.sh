@@ -40,6 +40,8 @@ update_members() { # [kind]
 # Runs a function on a member's host, unless that host is lost.
 if_reachable() { if is_reachable "$(host_of "$2")"; then on "$(host_of "$2")" "$1" "$region" "$2"; fi; } # function, member
 
+empty_volume() { docker run --rm --network none --no-healthcheck -u 0 -v "$1:/data" --entrypoint find "$image" /data -mindepth 1 -delete; }
+
 # A broker's audit log is kept. A volume that the operator has put on another disk is emptied, and stays there.
 erase_member() { # region, member
   local volume
@@ -49,7 +51,7 @@ erase_member() { # region, member
     case $(docker volume inspect -f '{{len .Options}}' "$volume" 2>/dev/null) in
       "") ;;
       0) quietly docker volume rm "$volume" ;;
-      *) docker run --rm --network none --no-healthcheck -u 0 -v "$volume:/data" --entrypoint find "$image" /data -mindepth 1 -delete ;;
+      *) empty_volume "$volume" ;;
     esac
   done
 }

@@ -90,6 +90,14 @@ stop_site() { # flags of `down`...
 }
 
 stop_host() { # flags of `down`...
+  local volume placed=""
+  [ $# -eq 0 ] || is_witness || placed=$(placed_volumes)
+  [ -z "$placed" ] || stop_cluster "$region" >/dev/null
+  # Removing such a volume leaves its files on their disk.
+  for volume in $placed; do
+    empty_volume "$volume"
+    quietly docker volume rm "$volume"
+  done
   stop_cluster "$region" "$@"
   [ $# -gt 0 ] || return 0
   # Removed members can have left volumes.

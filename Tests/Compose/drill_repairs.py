@@ -106,3 +106,16 @@ def test_a_space_alarm_does_not_stop_a_roll(site):
         site.doctor(1, "clear-alarm")
         repair(site, "Raise the quota")
         repair(site, "Clear a space alarm")
+
+
+def test_deleting_the_site_empties_a_volume_on_another_disk(site, tmp_path):
+    (tmp_path / "ledgers").mkdir()
+    listed = site.run("us", "docker/site.sh members")
+    number = next(number for number in range(1, 6) if f"bookie-{number} " not in listed)
+    script = block_with("/mnt/disk2", PAGE).replace("/mnt/disk2", str(tmp_path))
+    site.run("us", script.replace("ledgers-5", f"ledgers-{number}"))
+    site.run("us", "docker/site.sh down && docker/site.sh up")
+    site.check_stored()
+    assert os.listdir(tmp_path / "ledgers")
+    site.run("us", "docker/site.sh down -v")
+    assert not os.listdir(tmp_path / "ledgers")
