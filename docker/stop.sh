@@ -95,7 +95,9 @@ stop_host() { # flags of `down`...
   [ -z "$placed" ] || stop_cluster "$region" >/dev/null
   # Removing such a volume leaves its files on their disk.
   for volume in $placed; do
-    empty_volume "$volume"
+    if ! { docker image inspect "$image" >/dev/null && empty_volume "$volume"; }; then
+      echo "warning: failed to empty the volume $volume, so its files stay on their disk" >&2
+    fi
     quietly docker volume rm "$volume"
   done
   stop_cluster "$region" "$@"

@@ -13,6 +13,8 @@ case "$*" in
   compose*" down"*) echo >>"$WORK/attempts"; [ "$(wc -l <"$WORK/attempts")" -gt "$FAILURES" ] || { echo "$ERROR" >&2; exit 1; } ;;
   compose*"config --volumes") printf 'ledgers-1\\ngrafana\\nauthority\\n' ;;
   "ps "*) printf %s "$CONTAINERS" ;;
+  "volume inspect -f "*.Options*) printf %s "$PLACED" ;;
+  "run "*) exit 125 ;;
   "network ls "*) printf 'meridian-site-us_region\\nmeridian-site-us_edge\\n' ;;
   "network rm "*_region | "volume inspect "*_grafana) exit 1 ;;
   "network rm "* | "volume rm "*) echo "${3#meridian-site-us_}" >>"$WORK/removed" ;;
@@ -28,7 +30,7 @@ def down(tmp_path):
     (tmp_path / "site.env").write_text("REGION=us\n")
     (tmp_path / "removed").touch()
 
-    def run(*flags, error=STUCK, failures=2, containers=""):
+    def run(*flags, error=STUCK, failures=2, containers="", placed=""):
         environment = os.environ | {
             "PATH": f"{tmp_path}:{os.environ['PATH']}",
             "SITE_DIR": str(tmp_path),
@@ -36,6 +38,7 @@ def down(tmp_path):
             "ERROR": error,
             "FAILURES": str(failures),
             "CONTAINERS": containers,
+            "PLACED": placed,
         }
         command = [ROOT / "docker/site.sh", "down", *flags]
         ended = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
@@ -53,6 +56,19 @@ def test_a_stuck_network_does_not_keep_the_data(down):
 def test_volumes_stay_without_the_flag(down):
     ended, removed, has_settings = down()
     assert (ended.returncode, removed, has_settings) == (0, ["edge"], True)
+
+
+def test_a_volume_on_another_disk_is_not_left_to_compose(down, tmp_path):
+    ended, removed, _ = down(failures=0, placed="meridian-site-us_ledgers-2")
+    assert (ended.returncode, removed) == (0, [])
+    declared = '  ledgers-2: { external: true, name: "meridian-site-us_ledgers-2" }'
+    assert [line for line in (tmp_path / "compose.yaml").read_text().splitlines() if "external" in line] == [declared]
+
+
+def test_a_lost_disk_does_not_keep_the_keys(down):
+    ended, removed, has_settings = down("-v", failures=0, placed="meridian-site-us_ledgers-2")
+    assert (ended.returncode, removed, has_settings) == (0, ["ledgers-2"], False)
+    assert "its files stay on their disk" in ended.stderr
 
 
 def test_a_transient_failure_is_retried(down):
