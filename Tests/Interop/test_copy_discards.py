@@ -7,7 +7,7 @@ import json
 import pytest
 from auto_drills import TIMEOUT, AutoDrill, Voters
 from meridian import eventually
-from test_copy_audit import assert_backlog, await_lag, await_unloaded, backlog, publish, voters  # noqa: F401
+from test_copy_audit import assert_backlog, await_lag, await_unloaded, backlog, consume, publish, voters  # noqa: F401
 
 
 def test_discards_are_reported_and_a_refill_does_not_hide_them(voters):
@@ -155,3 +155,30 @@ def test_a_deletion_of_a_standbys_messages_stops_it_although_another_gap_is_acce
             listed = [one["items"] for one in findings if "has deleted messages that ap" in str(one)]
             assert listed == [[f"persistent://{drill.namespace}/{topic}"]]
             voters.run("accept-loss", "--link=ap:eu", "--confirm=ap:eu")
+
+
+def test_a_refill_offers_no_replacement_for_messages_that_their_origin_has_trimmed(tmp_path):
+    with Voters(tmp_path, ("us", "eu", "ap")) as voters, AutoDrill(voters, "trimmed", options=None) as drill:
+        topic = f"persistent/{drill.namespace}/t"
+        publish(drill, "t", range(3))
+        eventually(lambda: backlog(drill, "eu") == backlog(drill, "ap") == 3, TIMEOUT)
+        consume(drill, "us", range(3))
+        eventually(lambda: backlog(drill, "eu") == backlog(drill, "ap") == 0, TIMEOUT)
+        none = {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0}
+        voters.us.admin("POST", f"namespaces/{drill.namespace}/retention", none)
+
+        def is_trimmed():
+            voters.us.admin("PUT", f"{topic}/unload")
+            voters.us.admin("POST", f"{topic}/trim")
+            return voters.us.admin("GET", f"{topic}/internalStats")["numberOfEntries"] == 0
+
+        eventually(is_trimmed, TIMEOUT, 1)
+        command = ("replication", "refill", f"{drill.namespace}/t", "--region=eu", "--replace", "--yes")
+        failure = voters.run(*command, code=1).partition("Error:")[2]
+        assert "t: 3 that ap has" in failure and "us no longer retains" in failure and "--replace" not in failure
+        voters.run("accept-loss", "eu", f"--copy={drill.namespace}", "--confirm=eu")
+        voters.run("accept-loss", "--link=us:eu", "--confirm=us:eu")
+        drill.await_ok()
+        publish(drill, "t", [3])
+        drill.cli("failover run", "--to=eu --yes")
+        assert_backlog(drill, "eu", "t", [3])

@@ -17,6 +17,8 @@ struct RefillCheck {
   private var incompleteOrigins: Set<String> = []
   /// The other sources that lack some of the same origins' messages. The first source that offers an entry sends it.
   private var incompleteSenders: Set<String> = []
+  /// What a source has published and trimmed, and another still has.
+  private var trimmedByOrigin: [VerifyReport.Difference] = []
   /// Whether the comparison has left out messages that a region's retention no longer has to keep.
   private var hasTrimmed: Bool = false
 
@@ -67,11 +69,20 @@ struct RefillCheck {
           + "delete in \(target) each topic that `meridian verify \(request.namespace)` lists as void, and refill the namespace."
       )
     }
+    lines += Set(trimmedByOrigin.map(\.origin.region)).sorted().map {
+      "\($0) no longer retains some messages that it published, and no other region sends them for it. No refill can restore those."
+    }
+    // A copy that was kept may also lack later messages, which their origin still has.
+    let kept: [TopicName] = proposal.plan.topics.filter { $0.target?.isUnused == false }.map(\.name)
+    if missing.count > trimmedByOrigin.count(where: { proposal.plan.replaces || !kept.contains($0.topic) }) {
+      lines.append(
+        "History cannot be inserted into a copy. For each topic, run `meridian replication refill TOPIC --region \(target) --replace`. "
+          + "It deletes the copy in \(target), with its message IDs, the positions of its unreplicated subscriptions, and messages that no other region has."
+      )
+    }
     return lines
       + [
-        "History cannot be inserted into a copy. For each topic, run `meridian replication refill TOPIC --region \(target) --replace`. "
-          + "It deletes the copy in \(target), with its message IDs, the positions of its unreplicated subscriptions, and messages that no other region has.",
-        "To go on without them: `meridian accept-loss \(target) --copy \(request.namespace)`. A region that is closed to clients then needs `meridian replication open`.",
+        "To go on without them: `meridian accept-loss \(target) --copy \(request.namespace)`. A region that is closed to clients then needs `meridian replication open`."
       ] + outdated
   }
 
@@ -139,7 +150,12 @@ struct RefillCheck {
     if state?.home.region == nil {
       keys.addOverruled(among: report.differences.filter { !mayHaveVoidOutput($0.topic) })
     }
-    return (owed.filter { $0.kind != .differentValue && !keys.explains($0) }, keys)
+    let missing: [VerifyReport.Difference] = owed.filter { $0.kind != .differentValue && !keys.explains($0) }
+    trimmedByOrigin = missing.filter {
+      $0.kind == .gap && $0.first.heldBy != $0.origin.region && sources.contains($0.origin.region)
+        && !earlier.contains($0.origin) && !isLostByOrigin($0)
+    }
+    return (missing, keys)
   }
 
   private func isOwed(_ difference: VerifyReport.Difference, isShownByActive: Bool, willArrive: Bool) -> Bool {

@@ -98,8 +98,9 @@ final class Repairs: @unchecked Sendable {
         try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
       } catch {
         // The repeated command then finishes.
-        for namespace in refilled
-        where "\(error)".contains("\(namespace) is not finished: \(Self.otherValues(in: region))") {
+        for namespace in refilled {
+          let parts: [Substring] = "\(error)".split(separator: "\(namespace) is not finished: ")
+          guard parts.count > 1, Self.isFinal(parts[1], in: region) else { continue }
           try await acceptValues(of: namespace, in: region)
         }
         throw error
@@ -159,6 +160,12 @@ final class Repairs: @unchecked Sendable {
 
   static func otherValues(in region: String) -> String { "the refill has ended, but \(region) has other values" }
 
+  /// Whether the refill's failure offers no repair, but only to accept the result.
+  private static func isFinal(_ failure: Substring, in region: String) -> Bool {
+    failure.hasPrefix(otherValues(in: region))
+      || failure.contains("No refill can restore those") && !failure.contains("--replace")
+  }
+
   /// The final reading judges the tables.
   private func acceptValues(of namespace: NamespaceName, in region: String) async throws {
     let client: AdminClient = try commands.client(of: region)
@@ -209,7 +216,7 @@ final class Repairs: @unchecked Sendable {
       }
       do {
         _ = try await operation.run(plan) { self.sites.stage.note("OPERATOR: \($0)") }
-      } catch let error where "\(error)".hasPrefix(Self.otherValues(in: region)) {
+      } catch let error where Self.isFinal("\(error)", in: region) {
         try await acceptValues(of: request.namespace, in: region)
         let opening: RegionOpening = RegionOpening(region, in: context.regions)
         let closure: RegionOpening.Plan = try await opening.plan()
