@@ -13,6 +13,7 @@ final class Remedies: @unchecked Sendable {
     case resume(from: String, to: String)
     case rebuild(String)
     case abandonRestore(String)
+    case dropTrimmed(TopicName, String)
     case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog, storeAddress, useForeignTopic
   }
 
@@ -96,6 +97,9 @@ final class Remedies: @unchecked Sendable {
         }
       } + [.shareIDs]
     case .link where says("this region was restored from an older copy"): return [.rebuild(region)]
+    // Restored disks can list offloaded ledgers that were trimmed since.
+    case _ where says("ledger is missing") && says("failed to read offloaded"):
+      return workload.topics.filter { says("topic \($0):") }.map { .dropTrimmed($0, region) }
     case _ where says("Start it empty"): return sites.members.filter { says("\($0) was restored") }.map(Remedy.rebuild)
     case _ where says("auto disable"): return [.restartElections]
     case _ where says("auto enable"): return [.enableElections]
@@ -118,6 +122,12 @@ final class Remedies: @unchecked Sendable {
     case .resume(let from, let to): try await commands.setPaused(false, from: from, to: to)
     case .rebuild(let region): try await repairs.rebuild(sites.region(region))
     case .abandonRestore(let region): try await commands.abandonRestore(in: region)
+    case .dropTrimmed(let topic, let region):
+      let query: [String: String] = [
+        "topic": "\(topic)", "subscription": "adopted-\(sites.stage.nowMs)", "allow_loss": "true",
+      ]
+      try await commands.send("PUT", "/api/v1/ledger/adopt", query: query, in: region)
+      try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region)
     case .dismissClients: try await commands.dismissClients()
     case .shareIDs: try await commands.failOver(to: sites.active.name, sharesIDs: true)
     case .storeAddress: try await commands.setSharedAddress(isOn: true)
