@@ -36,7 +36,7 @@ struct OrphanAdoption: Sendable {
     var warnings: [String]
   }
 
-  private struct Part {
+  struct Part {
     var found: OrphanSearch.Found
     var last: EntryID
     var length: Int64
@@ -51,6 +51,9 @@ struct OrphanAdoption: Sendable {
   let offloaded: ResentEntries.Reader
 
   private var operations: LedgerOperator { search.operations }
+  private var repeats: AdoptionRepeats {
+    AdoptionRepeats(search: search, topic: topic, isDryRun: isDryRun, offloaded: offloaded)
+  }
 
   /// - Parameters:
   ///   - source: the topic whose ledgers are meant.
@@ -107,7 +110,9 @@ struct OrphanAdoption: Sendable {
     }
     var parts: [Part] = []
     for found in chosen { parts.append(try await settle(found)) }
-    parts = try await withoutRepetition(parts)
+    let listed: [LedgerID] = try await repeats.listedLedgers()
+    parts = try await repeats.withoutRepetition(parts, in: listed)
+    try await repeats.requireOneCopy(parts, in: listed.filter { source == topic && !repair.dropped.contains($0) })
     guard !parts.isEmpty || chosen.isEmpty || !repair.isEmpty else {
       throw AdminFailure(
         404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
@@ -130,6 +135,7 @@ struct OrphanAdoption: Sendable {
         for id in repair.dropped { try await operations.forget(id) }
       }
       try await give(parts, of: source)
+      if let warning: String = await repeats.lateRepetition(of: parts, since: listed) { losses.append(warning) }
     }
     return Outcome(
       topic: topic.description,
@@ -192,7 +198,7 @@ struct OrphanAdoption: Sendable {
   private func requireNothing(before id: LedgerID, _ source: TopicName) async throws {
     let listed = try await TopicLog.ledgers(of: topic.storagePath, in: operations.metadata)?.log ?? []
     for lower in listed where lower < id {
-      guard try await front(of: lower, []) != nil else { continue }
+      guard try await repeats.front(of: lower, []) != nil else { continue }
       throw AdminFailure(
         409,
         "Ledger \(id) was created before this region was rebuilt, and would be ordered after newer messages that "
@@ -236,73 +242,7 @@ struct OrphanAdoption: Sendable {
         "No bookie has entry \(last + 1) of ledger \(id), which has entries up to at least \(end.acknowledged): start "
           + "the bookie that has it, or list the ledgers to adopt explicitly and omit this one")
     }
-    return Part(found: found, last: last, length: try await length(of: orphan, through: last))
-  }
-
-  private func length(of orphan: OrphanedLedger, through last: EntryID) async throws -> Int64 {
-    last < 0 ? 0 : try await operations.read([last], of: orphan)[last]?.cumulativeLength ?? 0
-  }
-
-  // MARK: Entries that were sent twice
-
-  /// What a ledger did not confirm before it failed was sent to the next one as well: there it counts.
-  private func withoutRepetition(_ parts: [Part]) async throws -> [Part] {
-    let listed = try await TopicLog.ledgers(of: topic.storagePath, in: operations.metadata)?.log ?? []
-    let order = Set(listed + parts.map(\.id)).sorted()
-    var kept: [Part] = []
-    for var part in parts where part.last >= 0 {
-      if let orphan = part.found.orphan, let next = order.first(where: { $0 > part.id }),
-        let front = try await front(of: next, parts), let end = try await repeated(front, in: orphan, part.last)
-      {
-        part.last = end - 1
-        part.length = try await length(of: orphan, through: end - 1)
-      }
-      if let orphan = part.found.orphan, part.last >= 0,
-        try await header(part.last, orphan)?.brokerEntryMetadata?.origin != nil
-      {
-        let resent = try await ResentEntries(
-          in: listed.filter { $0 > part.id }, fences: !isDryRun, operations, offloaded: offloaded)
-        part.last = try await resent.lastNeeded(of: orphan, through: part.last)
-        part.length = try await length(of: orphan, through: part.last)
-      }
-      if part.last >= 0 { kept.append(part) }
-    }
-    return kept
-  }
-
-  /// The first entry of a ledger; nil if it has none.
-  private func front(of id: LedgerID, _ parts: [Part]) async throws -> EntryHeader? {
-    if let orphan = parts.first(where: { $0.id == id })?.found.orphan { return try await header(0, orphan) }
-    if let copy: ArchivedLedger = parts.first(where: { $0.id == id })?.found.copy, let archive = search.archive {
-      return try await archive.read(copy, from: 0, maxEntries: 1).first.flatMap { try? EntryHeader.parse($0.payload) }
-    }
-    do {
-      return try await operations.read(id, from: 0, through: 0).first.flatMap { try? EntryHeader.parse($0.payload) }
-    } catch LedgerError.noSuchEntry {
-      return nil
-    } catch LedgerError.noSuchLedger {
-      return try await offloaded(Position(ledgerID: id, entryID: 0)).flatMap { try? EntryHeader.parse($0.payload) }
-    }
-  }
-
-  private func header(_ entry: EntryID, _ orphan: OrphanedLedger) async throws -> EntryHeader? {
-    try await operations.read([entry], of: orphan)[entry].flatMap { try? EntryHeader.parse($0.payload) }
-  }
-
-  /// The entry of the ledger that is the first one of the next, if there is one. Indices of messages grow along a log.
-  private func repeated(_ next: EntryHeader, in orphan: OrphanedLedger, _ last: EntryID) async throws -> EntryID? {
-    guard let index = next.brokerEntryMetadata?.index else { return nil }
-    var (low, high) = (EntryID(0), last + 1)
-    while low < high {
-      let middle = (low + high) / 2
-      guard let found = try await header(middle, orphan)?.brokerEntryMetadata?.index else { return nil }
-      if found < index { low = middle + 1 } else { high = middle }
-    }
-    guard low <= last, let same = try await header(low, orphan), same.brokerEntryMetadata?.index == index,
-      same.brokerEntryMetadata?.brokerTimestampMs == next.brokerEntryMetadata?.brokerTimestampMs,
-      same.producerBytes == next.producerBytes
-    else { return nil }
-    return low
+    return Part(found: found, last: last, length: try await repeats.length(of: orphan, through: last))
   }
 
   // MARK: Giving

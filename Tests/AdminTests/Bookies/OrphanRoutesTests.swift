@@ -138,6 +138,64 @@ struct OrphanRoutesTests {
     }
   }
 
+  @Test("of a copy that has replaced the listed one are refused, and so are two copies at once")
+  func replacedCopy() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      let entries = try (0..<4).map { try Self.entry($0, names: Self.topic, from: "eu") }
+      let old = try await Self.lost(Array(entries[..<2]), api)
+      _ = try await Self.lost([Self.restamped(entries[0]), entries[1]], api)
+      _ = try await Self.lost(Array(entries[2...]), api)
+      let adopt = "/api/v1/ledger/adopt?topic=\(Self.topic)"
+      let both = try await api.call("PUT", adopt)
+      #expect(both.status == 409 && both.text.contains("--ledgers"))
+      #expect(try await api.call("PUT", adopt + "&subscription=old", "{\"ledgers\":[\(old)]}").status == 200)
+      let replaced = try await api.call("PUT", adopt)
+      #expect(replaced.status == 409 && replaced.text.contains("--replace"))
+      #expect(try await TopicLog.ledgers(of: Self.log, in: api.metadata)?.log == [old])
+      let elsewhere = "/api/v1/ledger/adopt?topic=\(Self.topic)-saved&of=\(Self.topic)"
+      #expect(try await api.call("PUT", elsewhere).status == 200)
+    }
+  }
+
+  @Test("warn of entries that a region resends during the adoption", arguments: [false, true])
+  func resentMeanwhile(isResent: Bool) async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      let entries = try (0..<2).map { try Self.entry($0, names: Self.topic, from: "eu") }
+      let ledger = try await Self.lost(entries, api)
+      try await Self.listOffloaded(ledger + 1, api)
+      #expect(try await Self.orphans(api).map(\.ledgerId) == [ledger])
+      let late = try isResent ? Self.restamped(entries[1]) : Self.entry(2, from: "eu")
+      let adoption = OrphanAdoption(
+        search: OrphanSearch(operations: LedgerOperator(client: api.ledgers)), topic: try TopicName(Self.topic),
+        subscription: "adopted", isDryRun: false, allowsLoss: false,
+        offloaded: { [metadata = api.metadata] position in
+          if position == Position(ledgerID: ledger + 2, entryID: 0) {
+            return LogEntry(position: position, payload: late, cumulativeLength: 0)
+          }
+          // The topic rolls over while its empty ledger is compared.
+          if try await !TopicLog.hasCursor("next", of: Self.log, in: metadata) {
+            let next = TopicLog.AdoptedLedger(ledgerID: ledger + 2, entries: 1, size: 1, createdAtMs: 1)
+            try await TopicLog.adopt([next], into: Self.log, keptBy: "next", in: metadata)
+          }
+          return nil
+        })
+      let outcome = try await adoption.run(of: TopicName(Self.topic), only: nil)
+      #expect(outcome.ledgers.map(\.entries) == [2])
+      #expect(outcome.warnings.contains { $0.contains("stored twice") } == isResent)
+    }
+  }
+
+  /// The same entry, stored at another time.
+  private static func restamped(_ entry: ByteBuffer) throws -> ByteBuffer {
+    let header = try EntryHeader.parse(entry)
+    var (copy, broker) = (ByteBuffer(), try #require(header.brokerEntryMetadata))
+    broker.brokerTimestampMs = 9_000
+    broker.encode(into: &copy)
+    copy.writeImmutableBuffer(header.producerBytes)
+    return copy
+  }
+
   @Test("of an earlier life of the region are given back, though their numbers are higher than its own")
   func numbersOfAnEarlierLife() async throws {
     try await BookieAdminFixture.run(bookies: 3) { api in

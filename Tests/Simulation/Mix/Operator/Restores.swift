@@ -47,13 +47,20 @@ struct Restores: Sendable {
 
   private func adopt(_ topic: TopicName, in region: RegionLife, allowsLoss: Bool = false) async throws {
     do {
-      try await commands.send(
-        "PUT", "/api/v1/ledger/adopt",
-        query: ["topic": "\(topic)", "subscription": "adopted-\(sites.stage.nowMs)", "allow_loss": "\(allowsLoss)"],
-        in: region.name)
+      let query: [String: String] = [
+        "topic": "\(topic)", "subscription": "adopted-\(sites.stage.nowMs)", "allow_loss": "\(allowsLoss)",
+      ]
+      let outcome: [UInt8] = try await commands.run("adopt the ledgers of \(topic.localName) in \(region.name)") { _ in
+        try await commands.client(of: region.name).send("PUT", "/api/v1/ledger/adopt", query: query, body: nil).body
+      }
       sites.stage.tally.note("adoptions")
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region.name)
       try await commands.send("GET", AdminClient.path(of: topic) + "/stats", in: region.name)
+      if String(decoding: outcome, as: UTF8.self).contains("are stored twice") {
+        try await commands.repeating { try await repairs.replace(topic.partitionedTopic, in: region.name) }
+      }
+    } catch let error as AdminClientError where "\(error)".contains("from the other regions instead") {
+      try await repairs.replace(topic.partitionedTopic, in: region.name)
     } catch let error as AdminClientError where error.status == 404 {
       sites.stage.note("OPERATOR finds no orphaned ledger of \(topic.localName)")
     } catch let error as AdminClientError where "\(error)".contains("-partitioned-topic ") {
