@@ -25,7 +25,7 @@ struct AdoptionRepeats: Sendable {
 
   private var replacement: String { "meridian replication refill \(topic.partitionedTopic) --region REGION --replace" }
 
-  /// A copy that was replaced after the backup has the same messages again, and its indices start anew.
+  /// A copy that was replaced after the backup has the same messages again, and its indices restart.
   func requireOneCopy(_ parts: [Part], in listed: [LedgerID]) async throws {
     let order: [LedgerID] = Set(listed + parts.map(\.id)).sorted()
     for part in parts {
