@@ -91,7 +91,8 @@ struct NamespaceChecks {
     let groups: [Finding] = all.namespaces.map {
       Finding(
         .subscriptions, .init($0.verdict(thresholds)),
-        of: .init(region: $0.from, to: $0.lag.to, namespace: $0.lag.namespace), $0.state(thresholds))
+        of: .init(region: $0.from, to: $0.lag.to, namespace: $0.lag.namespace), $0.state(thresholds),
+        items: $0.lag.worst.compactMap { copy in copy.problem.map { "\(copy.subscription) of \(copy.topic): \($0)" } })
     }
     return groups + all.unknown.map { Finding(.subscriptions, .unknown, of: .init(region: $0.region), $0.reason) }
   }

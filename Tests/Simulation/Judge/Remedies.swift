@@ -100,6 +100,11 @@ final class Remedies: @unchecked Sendable {
     // Restored disks can list offloaded ledgers that were trimmed since.
     case _ where says("ledger is missing") && says("failed to read offloaded"):
       return workload.topics.filter { says("topic \($0):") }.map { .dropTrimmed($0, region) }
+    case .subscriptions where finding.items.contains { $0.contains("ledger is missing") }:
+      return workload.topics.compactMap { topic in
+        finding.items.first { $0.contains("of \(topic):") && $0.contains("ledger is missing") }
+          .map { .dropTrimmed(topic, $0.contains("failed to prepare") ? region : target) }
+      }
     case _ where says("Start it empty"): return sites.members.filter { says("\($0) was restored") }.map(Remedy.rebuild)
     case _ where says("auto disable"): return [.restartElections]
     case _ where says("auto enable"): return [.enableElections]
