@@ -46,13 +46,21 @@ struct CopyRoutes {
         request.namespace, request.json(RefillComparison.self, "comparison")
       )
       let sources: Set<String> = try broker.resolver.destinations(of: namespace).intersection(refill.sources)
-      guard (refill.different ?? [:]).values.joined().allSatisfy({ $0.namespace == namespace }) else {
+      let named: [[TopicName]] = [refill.different, refill.unsent].flatMap { ($0 ?? [:]).values }
+      guard named.joined().allSatisfy({ $0.namespace == namespace }) else {
         throw PolicyError(.badRequest, "Invalid comparison: expected topics of \(namespace)")
       }
       try await skipLostLedgers(refill.lastLedgers ?? [])
       let known: [String] = try refill.sources.filter { try broker.policies.cachedCluster($0) != nil }
+      let unsent: [String: [TopicName]] = try (refill.unsent ?? [:]).filter {
+        try broker.policies.cachedCluster($0.key) != nil
+      }
+      let found = Shortfall.Entry(ledgerID: -1, entryID: -1, storedAtMs: WallClock.nowMs())
       return try await .json(
         broker.policies.updateCopy(of: namespace) {
+          for (peer, topics) in unsent {
+            for topic in topics { $0.add(Shortfall(.different, in: topic, last: found), heldBy: peer) }
+          }
           guard let different = refill.different else { return $0.awaitComparison(with: sources) }
           $0.concludeRefill(
             of: refill.topic, from: known, different: different, otherValues: Set(refill.otherValues ?? []),

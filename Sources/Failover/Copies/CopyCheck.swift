@@ -24,6 +24,8 @@ package struct RefillComparison: Codable, Sendable {
   package var otherValues: [TopicName]?
   /// For each incarnation of the target, its highest ledger of which a source has entries.
   package var lastLedgers: [Int64]?
+  /// Only for a source: its topics that lack messages of the target, by a region that has them.
+  package var unsent: [String: [TopicName]]?
 
   package init(of topic: TopicName?, from sources: [String]) { (self.topic, self.sources) = (topic, sources) }
 }

@@ -25,6 +25,8 @@ struct Following {
   var lastProgress: NIODeadline = .now()
   /// The refill that the history was last resent for, or found unnecessary.
   var orderID: Int64 = 0
+  /// Whether this region is being refilled without the other one.
+  var isOmittedFromRefill: Bool = false
 }
 
 /// Without a stream, the cursor follows the watermarks that relays pass on, so lag and retention stay true from end to end.
@@ -32,7 +34,7 @@ extension Replicator {
   /// How long relayed entries may go unconfirmed before the path counts as broken.
   private static let confirmationTimeout: TimeAmount = .seconds(10)
 
-  private var localOrigin: OriginKey { OriginKey(region: link.region, incarnation: link.incarnation) }
+  var localOrigin: OriginKey { OriginKey(region: link.region, incarnation: link.incarnation) }
   private var mayFollow: Bool { stream == nil && state.stage.purpose != nil && state.skipOrder == nil }
   private var firstUnread: Position? { topic.history.first(after: state.acknowledged) }
 
@@ -85,6 +87,7 @@ extension Replicator {
   var refillID: Int64? { topic.refillOrder.flatMap { $0.purpose == .refill && $0.region == link.remote ? $0.id : nil } }
 
   func applyRelayPolicies() {
+    checkOmittedRegion()
     // Relays may have delivered entries that this replicator never sent.
     if relay != nil, topic.relay == nil, state.remote.incarnation != nil {
       state.noteSent(through: topic.log.lastConfirmed)
@@ -120,6 +123,7 @@ extension Replicator {
 
   /// The table or the local grant may have changed.
   func relayChanged() {
+    withdrawGapsOfEmptyCopy()
     guard stream == nil else { return pump() }
     guard let relay, !following.isBusy else { return }
     if firstUnread == nil || reviewTransactionHold() { following.lastProgress = .now() }

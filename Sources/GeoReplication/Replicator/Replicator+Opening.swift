@@ -82,6 +82,7 @@ extension Replicator {
   /// Applies the result of ``findOwed(by:hasEntries:)``, just before the state resumes.
   func prepareResuming(at watermark: Position?, owed: ReplicatorState.Owed?, of incarnation: UInt64?) {
     following.orderID = refillID ?? 0
+    state.restoredThrough = topic.restoredThrough
     noteOrphaned(watermark)
     checkAdopted(against: watermark ?? .earliest, isResuming: true)
     defer { noteHistory(isEmpty: watermark == nil, incarnation: incarnation) }

@@ -60,6 +60,8 @@ public struct ReplicatorState: Sendable {
   public private(set) var isStuck = false
   /// Whether the replicator is idle because the remote has deleted its copy.
   private(set) var isCopyDeleted: Bool = false
+  /// The last of this region's entries that a refill has returned, and that only a refill can send on.
+  var restoredThrough: Position?
 
   /// A replicator that has not started.
   ///
@@ -198,7 +200,7 @@ public struct ReplicatorState: Sendable {
         actions = resume(
           at: ResumePoint(
             watermark: watermark, acknowledged: acknowledged, lastStored: lastStored, firstAvailable: firstAvailable,
-            trimmed: trimmed), nowMs: nowMs)
+            trimmed: trimmed, restored: restoredThrough), nowMs: nowMs)
       }
       lastStored = watermark
     } else if var lost = lastStored {
@@ -234,9 +236,18 @@ public struct ReplicatorState: Sendable {
     remote.gaps.keepSkipped()
   }
 
+  /// Keeps only what operators skipped. Returns whether there was another gap.
+  mutating func withdrawGaps() -> Bool {
+    let before: ReplicationGaps = remote.gaps
+    remote.gaps.keepSkipped()
+    return remote.gaps != before
+  }
+
   private mutating func resume(at point: ResumePoint, nowMs: Int64) -> [Action] {
     var actions: [Action] = []
-    if let gap = point.gap {
+    if var gap = point.gap {
+      // Health recommends a refill for a gap from the start of a ledger.
+      if gap.through == restoredThrough { gap.from.entryID = -1 }
       remote.gaps.add(ReplicationGap(from: gap.from, through: gap.through, recordedAtMs: nowMs, reason: gap.reason))
       actions.append(.gap(from: gap.from, through: gap.through, reason: gap.reason))
     }

@@ -21,11 +21,17 @@ struct ResumePoint: Sendable, Equatable {
   ///   - lastStored: the last entry that the remote had; `nil` if not known.
   ///   - firstAvailable: the oldest entry that is still in the log.
   ///   - trimmed: the last one that is not; `.earliest` if not known.
+  ///   - restored: the last one that a refill has returned to this region.
   init(
-    watermark: Position, acknowledged: Position, lastStored: Position?, firstAvailable: Position?, trimmed: Position
+    watermark: Position, acknowledged: Position, lastStored: Position?, firstAvailable: Position?, trimmed: Position,
+    restored: Position? = nil
   ) {
     // What lies between the watermark and the cursor is not for the remote, unless it had more.
     self.acknowledged = max(watermark, acknowledged)
+    // The first stream can open before the cursor has passed the restored entries.
+    if lastStored == nil, acknowledged < watermark, let restored, watermark < restored {
+      gap = Gap(from: watermark, through: restored, reason: .lost)
+    }
     guard watermark <= acknowledged, watermark < lastStored ?? acknowledged else { return }
     // The remote lost what it had acknowledged: what is still here goes again; what is not, is a gap on record.
     self.acknowledged = watermark

@@ -76,6 +76,9 @@ package struct CopyHealth: Codable, Sendable, Equatable {
       }
   }
 
+  /// Whether the region may have lost messages that it published, and with them the record of who still needs them.
+  var hasLostBacklog: Bool { isRestored || groups.contains { $0.isLoss && [.rolledBack, .deleted].contains($0.kind) } }
+
   package var findings: [Finding] {
     if let refuses {
       return [

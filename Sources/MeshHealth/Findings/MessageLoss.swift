@@ -84,6 +84,8 @@ package struct MessageLoss: Codable, Sendable, Equatable {
 struct LossDetector {
   /// A message is timestamped before it is stored, so it can miss a report that is this much newer.
   private static let storageDelayMs: Double = 1000
+  /// Regions that lose the origin at the same moment have last reports within this time.
+  private static let contactSlackMs: Double = 5000
 
   /// The statuses that describe the present.
   let current: [RegionStatus]
@@ -146,8 +148,8 @@ struct LossDetector {
     }
     for survivor in current where survivor.region != holder.region && survivor.region != origin.region {
       losses += group(
-        marks(of: holding, missingIn: survivor), and: [], of: holding, missingIn: survivor.region, heldBy: holder.region
-      )
+        marks(of: holding, heldBy: holder, missingIn: survivor), and: [], of: holding, missingIn: survivor.region,
+        heldBy: holder.region)
       for var loss in group(
         [], and: unlisted(of: holding, differingIn: survivor), of: holding, missingIn: survivor.region,
         heldBy: holder.region)
@@ -190,7 +192,9 @@ struct LossDetector {
   }
 
   /// The holder's watermarks that are ahead of the survivor's, in topics that the origin replicated to both.
-  private func marks(of holding: OriginHolding, missingIn survivor: RegionStatus) -> [OriginHolding.Mark] {
+  private func marks(of holding: OriginHolding, heldBy holder: RegionStatus, missingIn survivor: RegionStatus)
+    -> [OriginHolding.Mark]
+  {
     let theirs = survivor.holding(of: holding.origin) ?? OriginHolding(origin: holding.origin, state: .silent)
     guard survivor.isComplete, theirs.isComplete, theirs.state != .live else { return [] }
     let byTopic = Dictionary(theirs.marks.map { ($0.topic, $0) }) { first, _ in first }
@@ -213,6 +217,12 @@ struct LossDetector {
       // The origin itself reported that nothing older was unreplicated, which allows for topic policies and `replicate_to`.
       guard let through = contact.completeThroughMs[mark.namespace] else { return false }
       let isCounted = other != nil && mark.missing?[survivor.region] ?? 0 > 0
+      // Only the holder could have told the origin that it had been restored, and had lost these messages.
+      if isCounted, let heardMs = holder.contact(with: holding.origin)?.reportedAtMs,
+        Double(through) - Double(heardMs) > Self.contactSlackMs
+      {
+        return true
+      }
       return Double(mark.storedAtMs) >= Double(through) - (isCounted ? Self.storageDelayMs : 0)
     }
   }

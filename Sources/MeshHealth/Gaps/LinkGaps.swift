@@ -67,7 +67,7 @@ struct LinkGaps: Equatable {
       + refillAdvice + "To accept the loss, run: meridian accept-loss --link \(name)\(option ?? "")"
   }
 
-  /// The messages that a refill has restored in the origin are reported as a gap from the start of a range of ledger IDs.
+  /// The messages that a refill has restored in the origin are reported as a gap from the start of a ledger.
   private var refillAdvice: String {
     let deleted: [String] = records.filter { $0.gap.reason == .deleted }.map(\.topic)
     if !deleted.isEmpty {

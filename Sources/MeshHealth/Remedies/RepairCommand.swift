@@ -9,7 +9,7 @@ package enum RepairCommand {
 
   /// The command in backticks, for the first of the topics. A name that would need quotes gets a placeholder.
   /// - Parameter partitions: the names of topics or of their partitions.
-  static func replacing(_ partitions: [String], in region: String) -> String {
+  package static func replacing(_ partitions: [String], in region: String) -> String {
     let topics: Set<String> = Set(partitions.compactMap { try? TopicName($0).partitionedTopic.description })
     let first: String? = topics.filter { ShellWord.quoted($0) == $0 }.min()
     return "`meridian replication refill \(first ?? "TOPIC") --region \(region) --replace`"

@@ -305,5 +305,9 @@ package struct SourceContact: Codable, Sendable, Equatable {
       let through = seconds.flatMap { Int64(exactly: (Double(status.sampledAtMs) - $0 * 1000).rounded(.down)) }
       completeThroughMs[name] = through ?? previous?.completeThroughMs[name] ?? 0
     }
+    // This also withdraws what the origin reported before it noticed the loss.
+    for copy in status.copies ?? [] where copy.hasLostBacklog && completeThroughMs["\(copy.namespace)"] != nil {
+      completeThroughMs["\(copy.namespace)"] = 0
+    }
   }
 }

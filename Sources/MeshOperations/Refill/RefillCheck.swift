@@ -34,22 +34,27 @@ struct RefillCheck {
     var start = RefillComparison(of: request.topic, from: sources)
     start.lastLedgers = Dictionary(own.map { ($0.incarnation, $0.position.ledgerID) }, uniquingKeysWith: max).values
       .sorted()
-    try await tell(start)
+    try await tell(start, to: target)
   }
 
   /// Returns what to tell the operator about missing messages and outdated keys; empty if there are none.
   mutating func conclude() async throws -> [String] {
-    let (missing, keys): ([VerifyReport.Difference], OutdatedKeys) = try await compare()
+    let (missing, keys, unsent): ([VerifyReport.Difference], OutdatedKeys, UnsentMessages) = try await compare()
+    let others: [String] = try await report(unsent)
+    notes += others
     var result = RefillComparison(of: request.topic, from: sources)
     result.different = Dictionary(grouping: missing.prefix(1000), by: \.first.heldBy).mapValues { $0.map(\.topic) }
     keys.add(to: &result)
-    let record: CopyRecord? = try await tell(result)
+    let record: CopyRecord? = try await tell(result, to: target)
     if record?.shortfalls.values.contains(where: { !$0.open.isEmpty }) == true {
       notes.append(
         "\(target) still has findings that this refill has not repaired; see `meridian lag \(request.namespace)`")
     }
     let outdated: [String] = keys.lines(refilling: request.namespace)
-    guard !missing.isEmpty else { return try await discardedBacklogs() + outdated }
+    guard !missing.isEmpty else {
+      let lines: [String] = try await discardedBacklogs() + outdated
+      return lines.isEmpty ? [] : lines + others
+    }
     let topics: [String] = Dictionary(grouping: missing, by: \.topic).sorted { $0.key < $1.key }.map { topic, all in
       "  \(topic): \(all.map(\.messages).reduce(0, +)) that \(all[0].first.heldBy) has"
     }
@@ -83,7 +88,17 @@ struct RefillCheck {
     return lines
       + [
         "To go on without them: `meridian accept-loss \(target) --copy \(request.namespace)`. A region that is closed to clients then needs `meridian replication open`."
-      ] + outdated
+      ] + outdated + others
+  }
+
+  /// Before the target's doubt ends, so that health is never OK in between. Returns what to tell the operator.
+  private func report(_ unsent: UnsentMessages) async throws -> [String] {
+    var lines: [String] = unsent.notes(in: request.namespace)
+    for (region, report) in unsent.reports.sorted(by: { $0.key < $1.key })
+    where try await tell(report, to: region)?.isInDoubt != true {
+      lines.append("`meridian lag` will not report that, because \(region) runs an earlier release.")
+    }
+    return lines
   }
 
   /// Only the audit can tell whether a source's consumers still need what a kept copy has trimmed.
@@ -102,7 +117,7 @@ struct RefillCheck {
     return ["the refill has ended, but history cannot be inserted into a copy:"] + findings.flatMap(\.lines)
   }
 
-  private mutating func compare() async throws -> ([VerifyReport.Difference], OutdatedKeys) {
+  private mutating func compare() async throws -> ([VerifyReport.Difference], OutdatedKeys, UnsentMessages) {
     var sites: [String: any VerifySite] = [:]
     for region in proposal.regions {
       sites[region.name] = try await VerifyRegion(
@@ -124,7 +139,10 @@ struct RefillCheck {
     }
     let active: String? = state?.home.region.flatMap { sources.contains($0) ? $0 : nil }
     let ofActive: [TopicName: [VerifyReport.Difference]] = Dictionary(
-      grouping: report.differences.filter { $0.region == active }, by: \.topic)
+      grouping: report.differences.filter { $0.region == state?.home.region }, by: \.topic)
+    func isShown(_ one: VerifyReport.Difference) -> Bool {
+      one.messages > ofActive[one.topic, default: []].filter { $0.origin == one.origin }.map(\.messages).reduce(0, +)
+    }
     // Any source sends the messages of an earlier incarnation.
     let earlier: Set<MessageOrigin> = Set(report.origins.filter(\.isEarlierIncarnation).map(\.origin))
     let lostByOrigin: [TopicName: [VerifyReport.Difference]] = Dictionary(
@@ -134,10 +152,8 @@ struct RefillCheck {
         && lostByOrigin[one.topic, default: []].contains { $0.origin == one.origin }
     }
     let owed: [VerifyReport.Difference] = report.differences.filter { one in
-      let alsoHidden: Int = ofActive[one.topic, default: []].filter { $0.origin == one.origin }.map(\.messages).reduce(
-        0, +)
-      return one.region == target
-        && isOwed(one, isShownByActive: active != nil && one.messages > alsoHidden, willArrive: !isLostByOrigin(one))
+      one.region == target
+        && isOwed(one, isShownByActive: active != nil && isShown(one), willArrive: !isLostByOrigin(one))
     }
     incompleteOrigins = Set(owed.filter(isLostByOrigin).map(\.origin.region))
     let lacking: [TopicName: [VerifyReport.Difference]] = Dictionary(
@@ -155,7 +171,23 @@ struct RefillCheck {
       $0.kind == .gap && $0.first.heldBy != $0.origin.region && sources.contains($0.origin.region)
         && !earlier.contains($0.origin) && !isLostByOrigin($0)
     }
-    return (missing, keys)
+    let hasActive: Bool = active != nil || state?.home.region == target
+    let unsent: [VerifyReport.Difference] = report.differences.filter {
+      $0.region != target && $0.origin.region == target && [.missing, .missingKey, .differentValue].contains($0.kind)
+        && (hasActive || !keys.explains($0)) && isOwed($0, isShownByActive: hasActive && isShown($0), willArrive: false)
+    }
+    let isLate: Bool = try await startsLate(in: Set(unsent.map(\.region)))
+    return (missing, keys, UnsentMessages(unsent, of: proposal.plan, earlier: earlier, startsLate: isLate))
+  }
+
+  private func startsLate(in regions: Set<String>) async throws -> Bool {
+    for region in proposal.regions where !regions.isEmpty && (region.name == target || regions.contains(region.name)) {
+      let policies: NamespacePolicies = try await region.get(AdminPath.namespace(request.namespace))
+      let applied = AppliedPolicies(
+        topic: TopicPolicies(), namespace: policies, defaults: PolicyDefaults(), cluster: region.name)
+      if applied.replicationStartPoint != .earliest { return true }
+    }
+    return false
   }
 
   private func isOwed(_ difference: VerifyReport.Difference, isShownByActive: Bool, willArrive: Bool) -> Bool {
@@ -177,8 +209,8 @@ struct RefillCheck {
   }
 
   @discardableResult
-  private func tell(_ comparison: RefillComparison) async throws -> CopyRecord? {
-    guard let region = proposal.regions.first(where: { $0.name == target }) else { return nil }
+  private func tell(_ comparison: RefillComparison, to name: String) async throws -> CopyRecord? {
+    guard let region = proposal.regions.first(where: { $0.name == name }) else { return nil }
     let body: [UInt8]
     do {
       body = try await region.client.post(AdminPath.copy(of: request.namespace, "refill"), comparison).body

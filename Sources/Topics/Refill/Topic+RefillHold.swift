@@ -6,7 +6,7 @@ import TopicLog
 /// Keeps clients and streams out of a topic while its region is being refilled. On the topic's loop.
 extension Topic {
   /// The order that refills this copy.
-  var inboundRefill: RefillOrder? {
+  package var inboundRefill: RefillOrder? {
     guard sharedPolicies.value.hasRefill, let order = sharedPolicies.value.applied[PolicyTable.shared.refill],
       order.purpose == .refill, order.region == localCluster, order.covers(name)
     else { return nil }

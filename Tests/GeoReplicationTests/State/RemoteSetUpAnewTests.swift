@@ -74,6 +74,19 @@ private typealias World = ReplicatorWorld
     #expect(point.acknowledged == .earliest && (point.gap == nil) == isWhole)
   }
 
+  @Test(arguments: [Position.earliest, Position(ledgerID: 7, entryID: 20)])
+  func restoredEntriesAfterTheWatermarkAreAGapWhereverTheCursorIs(cursor: Position) {
+    let restored = Position(ledgerID: 3, entryID: 5)
+    func gap(_ watermark: Position) -> ResumePoint.Gap? {
+      ResumePoint(
+        watermark: watermark, acknowledged: cursor, lastStored: nil, firstAvailable: Position(ledgerID: 7, entryID: 0),
+        trimmed: restored, restored: restored
+      ).gap
+    }
+    let behind = Position(ledgerID: 3, entryID: 2)
+    #expect(gap(behind) == .init(from: behind, through: restored, reason: .lost) && gap(restored) == nil)
+  }
+
   @Test func onlyWhatWasTrimmedBehindItsWatermarkIsLost() {
     let watermark = Position(ledgerID: 3, entryID: 99)
     let next = Position(ledgerID: 5, entryID: 0)

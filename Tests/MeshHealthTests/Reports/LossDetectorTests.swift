@@ -1,3 +1,4 @@
+import Catalog
 import TestSupport
 import Testing
 
@@ -83,6 +84,20 @@ import Testing
       found(eu, survivor("ap", Fixture.holding(.silent, entry: 4), completeThroughMs: 104_500)) == ["ap lacks 5 of eu"])
     #expect(found(eu, survivor("ap", nil)) == ["ap lacks 5 of eu"])
     #expect(found(eu, survivor("ap", Fixture.holding(.silent, entry: 9))).isEmpty)
+  }
+
+  @Test func anOriginThatWasRestoredCannotSayWhatItHasReplicated() throws {
+    let eu = survivor("eu", Fixture.holding(.silent, entry: 9, missing: ["ap": 5]))
+    var ap = survivor("ap", Fixture.holding(.silent, entry: 4), completeThroughMs: 200_000)
+    #expect(found(eu, ap).isEmpty)
+    for (heardMs, losses) in [(199_000 as Int64, []), (110_000, ["ap lacks 5 of eu"])] {
+      #expect(found(survivor("eu", eu.origins[0], completeThroughMs: heardMs), ap) == losses)
+    }
+    var (record, us) = (CopyRecord(), Fixture.status("us", to: ["ap"], atMs: 201_000))
+    record.noteRestore(losing: 1, in: 0, peers: ["eu"])
+    us.copies = [try #require(CopyHealth(record, of: NamespaceName("a/b"), in: "us", isActive: false))]
+    ap.contacts = [SourceContact(us, receiver: "ap", heardAtMs: 2, previous: ap.contacts[0])]
+    #expect(found(eu, ap) == ["ap lacks 5 of eu"])
   }
 
   @Test(arguments: [false, true]) func aSurvivorsShortfallIsRefilledOrAcceptedByName(isRebuilt: Bool) throws {
