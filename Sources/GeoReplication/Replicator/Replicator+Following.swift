@@ -25,7 +25,9 @@ struct Following {
   var lastProgress: NIODeadline = .now()
   /// The refill that the history was last resent for, or found unnecessary.
   var orderID: Int64 = 0
-  /// Whether this region is being refilled without the other one.
+  /// The refill in which the replicator last resumed. Unlike `orderID`, late marks of a replaced copy do not set it.
+  var resumedOrderID: Int64?
+  /// Whether a refill without the other region can still restore entries here.
   var isOmittedFromRefill: Bool = false
 }
 
@@ -99,7 +101,8 @@ extension Replicator {
     if owesHistory { relay?.renewGrant(rewound: link.remote) }
     guard state.stage != .notStarted, wasIndirect != following.isIndirect || owesHistory else { return }
     guard !state.stage.isIdle else { return wake() }
-    if wasIndirect != following.isIndirect || state.stage.flow != nil {
+    // A stream that is being opened would overtake the restored entries.
+    if wasIndirect != following.isIndirect || state.stage.flow != nil || relay?.owesRestored(to: link.remote) == true {
       fail(state.epoch, "reopening the stream after a change of policy", isOfTopic: false)
     }
   }

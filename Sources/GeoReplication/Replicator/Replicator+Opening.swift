@@ -81,7 +81,7 @@ extension Replicator {
 
   /// Applies the result of ``findOwed(by:hasEntries:)``, just before the state resumes.
   func prepareResuming(at watermark: Position?, owed: ReplicatorState.Owed?, of incarnation: UInt64?) {
-    following.orderID = refillID ?? 0
+    (following.orderID, following.resumedOrderID) = (refillID ?? 0, refillID)
     state.restoredThrough = topic.restoredThrough
     noteOrphaned(watermark)
     checkAdopted(against: watermark ?? .earliest, isResuming: true)

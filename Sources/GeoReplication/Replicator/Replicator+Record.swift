@@ -68,6 +68,7 @@ extension Replicator {
   private func write(into properties: inout [String: Int64]) {
     var record: ReplicatorRecord = ReplicatorRecord(
       lastStored: state.lastStored, dropped: state.dropped, remote: state.remote)
+    if awaitsRestoredCheck { (record.lastStored, record.remote.incarnation) = (nil, nil) }
     record.remote.gaps = drops.including(state.remote.gaps)
     record.write(into: &properties, region: link.remote, savedGaps: gapsInCursor)
     gapsInCursor = record.remote.gaps

@@ -4,23 +4,32 @@ import Topics
 
 /// The gaps of a region that lacks this one's restored entries, which no stream carries.
 extension Replicator {
-  /// A refill compares only its sources, and a stream that opened before its end has found nothing missing.
+  /// Whether the cursor must look as if no stream had been opened, so that the check also follows a crash or an unloading.
+  var awaitsRestoredCheck: Bool { following.isOmittedFromRefill && topic.restoredThrough != nil }
+
+  /// A refill compares only its sources. Any other region is checked by the first stream, so one that was earlier must not count.
   func checkOmittedRegion() {
-    let isOmitted: Bool = topic.inboundRefill?.sources.contains(link.remote) == false
-    guard exchange(&following.isOmittedFromRefill, with: isOmitted), !isOmitted, topic.inboundRefill == nil,
-      state.remote.incarnation != nil, lacksRestored, let restored: Position = topic.restoredThrough,
-      state.lastStored != nil || topic.policies.applied.replicationStartPoint == .earliest,
-      stream != nil || topic.policies.plan.relay == nil,
-      !state.remote.gaps.records.contains(where: { $0.contains(restored) })
-    else { return }
-    if state.stage.flow != nil { fail(state.epoch, ReplicatorState.Reason.reportingGap, isOfTopic: false) }
-    noteGap(after: Position(ledgerID: state.lastStored?.ledgerID ?? 0, entryID: -1), through: restored)
+    let wasAwaiting: Bool = awaitsRestoredCheck
+    following.isOmittedFromRefill =
+      topic.inboundRefill?.sources.contains(link.remote) == false && topic.localCounters.messages == 0
+    guard awaitsRestoredCheck ? cursor.properties[.incarnation] != nil : wasAwaiting else { return }
+    // Relays deliver restored entries to a region without a stream.
+    if !awaitsRestoredCheck, lacksRestored, state.remote.incarnation != nil,
+      stream != nil || topic.policies.plan.relay == nil
+    {
+      if stream != nil { fail(state.epoch, "reopening the stream after a refill", isOfTopic: false) }
+      state.forgetRemote()
+      wake()
+    }
+    saveProperties()
+    flushProperties()
   }
 
   /// A stream withdraws the gaps of a copy that it finds empty in a refill. With restored entries, lanes fill the copy first.
   func withdrawGapsOfEmptyCopy() {
-    guard owesHistory, topic.restoredThrough != nil,
-      relay?.table.marks[link.remote]?.watermark(of: localOrigin).position == .earliest, state.withdrawGaps()
+    guard refillID != nil, refillID != following.resumedOrderID, let restored: Position = topic.restoredThrough,
+      relay?.table.marks[link.remote]?.watermark(of: localOrigin).position == .earliest,
+      state.withdrawGaps(owing: topic.localCounters.messages > 0 ? max(state.acknowledged, restored) : restored)
     else { return }
     saveProperties()
     relay?.renewGrant()

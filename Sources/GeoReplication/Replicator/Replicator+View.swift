@@ -91,7 +91,7 @@ extension Replicator {
     perform([.markDelete(position)])
   }
 
-  func noteGap(after: Position, through end: Position) {
+  private func noteGap(after: Position, through end: Position) {
     state.noteGap(ReplicationGap(from: after, through: end, recordedAtMs: WallClock.nowMs(), reason: .lost))
     record(after, end, .lost)
   }

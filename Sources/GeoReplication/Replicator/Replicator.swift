@@ -133,6 +133,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   func entriesAppended() {
     eventLoop.assertInEventLoop()
     noteClock()
+    if following.isOmittedFromRefill { checkOmittedRegion() }
     pump()
   }
 

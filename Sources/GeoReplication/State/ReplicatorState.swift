@@ -237,10 +237,19 @@ public struct ReplicatorState: Sendable {
   }
 
   /// Keeps only what operators skipped. Returns whether there was another gap.
-  mutating func withdrawGaps() -> Bool {
+  /// - Parameter last: a stream that still finds the remote empty records a gap up to here again.
+  mutating func withdrawGaps(owing last: Position) -> Bool {
     let before: ReplicationGaps = remote.gaps
     remote.gaps.keepSkipped()
-    return remote.gaps != before
+    guard remote.gaps != before else { return false }
+    lastStored = lastStored ?? last
+    return true
+  }
+
+  /// The next stream is treated like the first one.
+  mutating func forgetRemote() {
+    assert(inFlight.isEmpty, "a receipt would say again what the remote has")
+    (lastStored, remote.incarnation) = (nil, nil)
   }
 
   private mutating func resume(at point: ResumePoint, nowMs: Int64) -> [Action] {

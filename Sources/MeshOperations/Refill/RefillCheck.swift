@@ -173,8 +173,11 @@ struct RefillCheck {
     }
     let hasActive: Bool = active != nil || state?.home.region == target
     let unsent: [VerifyReport.Difference] = report.differences.filter {
-      $0.region != target && $0.origin.region == target && [.missing, .missingKey, .differentValue].contains($0.kind)
-        && (hasActive || !keys.explains($0)) && isOwed($0, isShownByActive: hasActive && isShown($0), willArrive: false)
+      // A stream that opens after the history has arrived records a gap, which does not stop a failover.
+      let isGap: Bool = $0.kind == .gap && $0.reason == "lost" && !earlier.contains($0.origin)
+      return $0.region != target && $0.origin.region == target
+        && (isGap || [.missing, .missingKey, .differentValue].contains($0.kind)) && (hasActive || !keys.explains($0))
+        && isOwed($0, isShownByActive: hasActive && isShown($0), willArrive: false)
     }
     let isLate: Bool = try await startsLate(in: Set(unsent.map(\.region)))
     return (missing, keys, UnsentMessages(unsent, of: proposal.plan, earlier: earlier, startsLate: isLate))

@@ -29,8 +29,9 @@ struct UnsentMessages {
       let marks: [String: RefillTopic.Origin] = copies[one.topic, default: [:]].compactMapValues {
         $0.watermarks.first { $0.region == one.origin.region && $0.incarnation == one.origin.incarnation }
       }
-      // Only the messages before the region's first one have a reason.
-      if startsLate, marks[one.region] == nil || one.reason != nil || one.kind == .missingKey { return .early }
+      // Only gaps and the messages before the region's first one have a reason.
+      let isEarly: Bool = marks[one.region] == nil || one.reason != nil && one.kind != .gap || one.kind == .missingKey
+      if startsLate, isEarly { return .early }
       let isBehind: Bool = marks.values.contains { marks[one.region]?.position ?? .earliest < $0.position }
       return isBehind && earlier.contains(one.origin) ? .last : .unseen
     }

@@ -1,8 +1,11 @@
 """A region gets its own messages back from a second one, while a third has never received them."""
 
+import os
+import subprocess
+
 import pytest
 from auto_drills import TIMEOUT, AutoDrill, Voters
-from meridian import eventually
+from meridian import BINARY, eventually
 from test_copy_audit import assert_backlog, await_lag, await_replicated, publish, restore_snapshot, take_snapshot
 from test_mesh_rebuild import destroy
 
@@ -13,9 +16,9 @@ def drill(tmp_path):
         yield drill
 
 
-def await_entries(drill, region, count):
+def await_entries(drill, region, count, interval=0.1):
     path = f"persistent/{drill.namespace}/t/internalStats"
-    eventually(lambda: drill.voters[region].admin("GET", path)["numberOfEntries"] == count, TIMEOUT)
+    eventually(lambda: drill.voters[region].admin("GET", path)["numberOfEntries"] == count, TIMEOUT, interval)
 
 
 def refill(drill, region, *options):
@@ -84,6 +87,49 @@ def test_a_region_that_the_refill_omits_gets_a_gap(drill, is_down):
     await_lag(drill, "ap is permanently missing messages from us")
     await_lag(drill, "--region ap --replace")
     refill(drill, "ap", "--replace")
+    assert_repaired(drill, 7)
+
+
+def test_the_omitted_region_gets_its_gap_although_the_origin_restarts_in_the_refill(drill):
+    take_snapshot(drill.voters.us)
+    publish(drill, "t", range(3))
+    publish_without_ap(drill, range(3, 6))
+    restore_snapshot(drill.voters.us)
+    drill.voters.ap.start()
+    command = ("replication", "refill", f"{drill.namespace}/t", "--region=us", "--without=ap", "--yes")
+    eventually(lambda: drill.voters.run(*command, "--dry-run"), TIMEOUT, 0.5)
+    with subprocess.Popen([BINARY, *command], env=os.environ | drill.voters.environment) as process:
+        try:
+            await_entries(drill, "us", 6, interval=0.01)
+        finally:
+            process.kill()
+    drill.voters.us.kill()
+    drill.voters.us.start()
+    path = f"persistent/{drill.namespace}/t/stats"
+    eventually(lambda: drill.voters.us.admin("GET", path)["replication"]["ap"]["connected"], TIMEOUT)
+    drill.voters.run(*command)
+    await_lag(drill, "ap is permanently missing messages from us")
+    refill(drill, "ap", "--replace")
+    assert_repaired(drill)
+
+
+@pytest.mark.parametrize("is_down", [True, False])
+def test_a_complete_region_that_the_refill_omits_gets_no_gap(drill, is_down):
+    publish(drill, "t", [0], "eu")
+    await_entries(drill, "us", 1)
+    drill.await_ok()
+    take_snapshot(drill.voters.us)
+    publish(drill, "t", range(1, 6))
+    await_replicated(drill, "t", 6)
+    await_entries(drill, "ap", 6)
+    if is_down:
+        drill.voters.ap.kill()
+    restore_snapshot(drill.voters.us)
+    refill(drill, "us", "--replace", "--without=ap")
+    if is_down:
+        drill.voters.ap.start()
+    publish(drill, "t", [6])
+    await_entries(drill, "ap", 7)
     assert_repaired(drill, 7)
 
 
