@@ -72,9 +72,7 @@ struct RestoreCheck {
       return hasSameStamp ? index : nil
     }
     return copies.firstIndex { copy in
-      var content: SeenMessage.Content = copy.content
-      content.stampMs = late.content.stampMs
-      guard content == late.content else { return false }
+      guard copy.isCopy(of: late) else { return false }
       // Its producer may have sent it again in the later epoch.
       let isSame: (SeenMessage) -> Bool = { $0.content == copy.content }
       return copies.filter(isSame).count > log.messages.filter(isSame).count
@@ -146,7 +144,7 @@ struct RestoreCheck {
       let ranked: [SeenMessage] = writes.sorted { $0.epoch < $1.epoch }
       guard let winner = ranked.lastIndex(where: wasStored) else { continue }
       let isAllowed: Bool = ranked[winner...].contains { write in
-        table[key].map { $0.content == write.content } ?? (write.isDeletion && !isLater(write))
+        table[key].map { $0.isCopy(of: write) } ?? (write.isDeletion && !isLater(write))
       }
       guard isAllowed else { return "has \(table[key]?.description ?? "no value") instead of \(ranked[winner])" }
       tally.note(backup: .table)

@@ -85,6 +85,13 @@ final class SeenMessage: CustomStringConvertible {
     "message \(number ?? -1) (key \(content.key ?? "none"), at \(position), stored at \(Stage.show(content.stampMs)))"
   }
 
+  /// A restore gives a late message that it moves another stamp.
+  func isCopy(of original: SeenMessage) -> Bool {
+    var own: Content = content
+    if original.isLate { own.stampMs = original.content.stampMs }
+    return own == original.content
+  }
+
   func isAcknowledged(by subscription: String) -> Bool { acknowledgements[subscription]?.presentSinceMs != nil }
 
   private func isCleared(in bits: [Int64]?) -> Bool { (bits?.first ?? -1) >> content.batchIndex & 1 == 0 }
