@@ -1,5 +1,6 @@
 import AdminClient
 import Catalog
+import EventLoops
 import MeshHealth
 import Statistics
 
@@ -15,6 +16,7 @@ final class Remedies: @unchecked Sendable {
     case abandonRestore(String)
     case dropTrimmed(TopicName, String)
     case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog, storeAddress, useForeignTopic
+    case awaitRetention
   }
 
   private let sites: Deployment
@@ -91,11 +93,13 @@ final class Remedies: @unchecked Sendable {
     case .missingClients: return [.dismissClients]
     case .messageIDs where says("--message-ids shared"):
       let topics: [TopicName] = workload.topics.filter { says("(\($0))") || says("(topic \($0))") }
+      // A replaced copy has other ledgers and timestamps, so it can keep what the others have trimmed.
+      let wait: [Remedy] = sites.mix.has(.finiteRetention) && says("lacks messages") ? [.awaitRetention] : []
       return topics.flatMap { topic in
         (says("region \(sites.active.name) has not") ? [sites.active] : sites.standbys).map {
           .replace(topic.partitionedTopic, $0.name)
         }
-      } + [.shareIDs]
+      } + wait + [.shareIDs]
     case .link where says("this region was restored from an older copy"): return [.rebuild(region)]
     // Restored disks can list offloaded ledgers that were trimmed since.
     case _ where says("ledger is missing") && says("failed to read offloaded"):
@@ -135,6 +139,10 @@ final class Remedies: @unchecked Sendable {
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region)
     case .dismissClients: try await commands.dismissClients()
     case .shareIDs: try await commands.failOver(to: sites.active.name, sharesIDs: true)
+    case .awaitRetention:
+      // Only whole ledgers are trimmed, and brokers check the retention every two minutes.
+      try await run(.consumeBacklog)
+      try await pause(for: TimeAmount.seconds(60 * Int64(Mix.retentionMinutes + 2)))
     case .storeAddress: try await commands.setSharedAddress(isOn: true)
     case .enableElections: try await commands.enableElections()
     case .restartElections:
