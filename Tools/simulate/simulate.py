@@ -32,6 +32,8 @@ SEEDS_PER_TRANSACTION_PLOT: int = 16
 # The meshes, stories and elections that also write and restore backups (BackupPlot.seeds).
 BACKUPS: range = range(5_000_000, 6_000_000)
 SEEDS_PER_BACKUP_PLOT: int = 31
+# A backed-up topic is unloaded just before its deletion is recorded. Few seeds hit that moment.
+UNLOADED_DURING_DELETION: int = 5_383_150
 # The stories and elections with shared message IDs (SeriesPlot.seeds).
 SHARED_IDS: range = range(6_000_000, 7_000_000)
 SEEDS_PER_SERIES_PLOT: int = 25
@@ -193,7 +195,8 @@ def main() -> int:
     seeds: list[int] = with_stories(range(options.first, options.first + options.seeds))
     if options.sample:
         seeds = [kind[0] for kind in (STORIES, ELECTIONS, TRANSACTIONS, PROMISES, BACKUPS, SHARED_IDS, MIXES)] + [
-            *range(12)
+            *range(12),
+            UNLOADED_DURING_DELETION,
         ]
     if options.having:
         candidates: range = MIXES[max(0, options.first - MIXES.start) :][:20_000]

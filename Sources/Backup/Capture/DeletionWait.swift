@@ -81,7 +81,7 @@ final class DeletionWait: DeletionWitness {
     }
     try await wait(in: name.namespace) { try await topic.eventLoop.submit { try Self.isSaved(topic) }.get() }
     guard try await topic.log.confirmOwnership() else { throw BrokerError.notReady("another broker has taken it") }
-    return await topic.eventLoop.perform { topic.backup.progress?.id }
+    return try await topic.eventLoop.submit { try BackupProgress(Self.log(of: topic))?.id }.get()
   }
 
   /// While rounds report a problem, the clients stay connected until a round has advanced this topic.
@@ -110,8 +110,14 @@ final class DeletionWait: DeletionWitness {
     return topic.state == .closed
   }
 
-  private static func isSaved(_ topic: Topic) throws -> Bool {
+  /// An unloaded topic would look like one that the backup has never seen.
+  private static func log(of topic: Topic) throws -> StoredLog {
     guard let log: StoredLog = topic.log.stored else { throw BrokerError.notReady("it was unloaded") }
+    return log
+  }
+
+  private static func isSaved(_ topic: Topic) throws -> Bool {
+    let log: StoredLog = try log(of: topic)
     return topic.lifecycle.pendingAppends == 0 && BackupStanding(log)?.isSaved != false
   }
 
