@@ -166,6 +166,8 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       disturb()
       shop.jobs?.expectReplacement()
       try admin.refill(target.name, replacing: Witness.topic)
+      // The new copy has no view.
+      if story.has(.trimming) { admin.onFailoverOutput = { [unowned self] in resumeTables(namedIn: $0) } }
     case .addRegion:
       disturb()
       try admin.enable(in: mesh.shape.regions)
@@ -376,6 +378,8 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       if lines.contains(where: { $0.contains(" \(consumer.name) on ") && $0.contains("starts after messages") }) {
         stage.note("OPERATOR lets \(consumer.name) catch up")
         consumer.appetite = .max
+        // A rest has stopped the applications.
+        if shop.clients.allSatisfy({ $0.unreachable == Set(admin.members) }) { shop.setUnreachable([]) }
       }
     }
   }

@@ -18,6 +18,8 @@ final class StoryOperator: @unchecked Sendable {
   private let mesh: TopicSimulation
   private let story: Story
   private var schemas: Int = 0
+  /// The regions in which other values of keys were accepted.
+  private var differing: Set<String> = []
 
   init(_ mesh: TopicSimulation, _ story: Story) {
     (self.mesh, self.story, members) = (mesh, story, mesh.shape.initialRegions(of: mesh.shape.regions[0]))
@@ -154,19 +156,32 @@ final class StoryOperator: @unchecked Sendable {
         do {
           let notes: [String] = try await operation.run { stage.note("OPERATOR: \($0)") }
           stage.note("OPERATOR: \(notes)")
+          try await acceptAgain(after: notes.joined())
           break
         } catch {
           // The audit judges the tables.
           if mayDiffer, "\(error)".hasPrefix(Repairs.otherValues(in: target)) {
-            for (method, path) in Repairs.acceptance(of: Self.namespace) {
-              _ = try await client(of: target).send(method, path)
-            }
+            stage.note("OPERATOR: \(error)")
+            try await acceptValues(in: target)
+            try await acceptAgain(after: "\(error)")
             break
           }
           // The active region has trimmed or lost the evidence.
           guard mayLackVerdicts, !allowsLoss, "\(error)".contains("verdict is unknown") else { throw error }
         }
       }
+    }
+  }
+
+  private func acceptValues(in region: String) async throws {
+    for (method, path) in Repairs.acceptance(of: Self.namespace) { _ = try await client(of: region).send(method, path) }
+    differing.insert(region)
+  }
+
+  /// Another region's refill cannot tell accepted values from missing messages (docs/guarantees.md#known-faults).
+  private func acceptAgain(after output: String) async throws {
+    for region in differing.sorted() where output.contains("\(region) lacks messages that") {
+      try await acceptValues(in: region)
     }
   }
 
