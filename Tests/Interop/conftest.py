@@ -5,6 +5,8 @@ import sys
 import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+# So that a failure shows the broker's answer.
+pytest.register_assert_rewrite("transaction_frames")
 
 from meridian import Mesh, Region  # noqa: E402
 

@@ -63,6 +63,18 @@ import Testing
     #expect(first < second && second < third && third.number >> 47 == 1)
   }
 
+  @Test func aCoordinatorThatLosesItsLogIssuesNoIDAgainInTheSameSecond() throws {
+    let bench = CoordinatorBench()
+    var ids: [TransactionID] = []
+    for stepMs: Int64 in [0, 1, 998, 1] {
+      bench.log = []
+      bench.nowMs += stepMs
+      bench.reload()
+      ids += [try bench.open(), try bench.open()]
+    }
+    #expect(zip(ids, ids.dropFirst()).allSatisfy { $0 < $1 })
+  }
+
   @Test func timeoutsAreDurableAndLimited() throws {
     let bench = CoordinatorBench()
     #expect(bench.refusal(bench.send(.end(try bench.open(timeoutMs: 0), commits: true))) == .notFound)

@@ -30,8 +30,10 @@ struct TransactionNumbers: Sendable {
   /// A new reservation must be durable before the number is used. Nil if the counter is exhausted.
   mutating func next(nowMs: Int64) -> (number: UInt64, reservation: UInt64?)? {
     let seconds: UInt64 = UInt64(clamping: nowMs / 1000 - Self.firstSecond)
+    // A coordinator can lose its log and start again within one second.
+    let fraction: UInt64 = UInt64(clamping: nowMs % 1000) << 7
     // A clock that is decades ahead must not exhaust the counter.
-    let value: UInt64 = counter ?? max(reserved, seconds < 1 << 29 ? seconds << 17 : 0, 1)
+    let value: UInt64 = counter ?? max(reserved, seconds < 1 << 29 ? seconds << 17 | fraction : 0, 1)
     guard value < 1 << Self.counterBits else { return nil }
     counter = value + 1
     last = tag << Self.counterBits | value
