@@ -63,6 +63,11 @@ def stored(drill, region, topic):
     return drill.voters[region].admin("GET", f"persistent/{drill.namespace}/{topic}/internalStats")["numberOfEntries"]
 
 
+def await_arrival(drill, restore, topic):
+    eventually(lambda: restore.done() or stored(drill, "eu", topic) > 0, TIMEOUT)
+    assert not restore.done(), restore.result()
+
+
 def test_a_restore_ends_when_the_quorum_has_it(voters):
     with AutoDrill(voters, "quorum") as drill:
         backup = Backup(drill)
@@ -80,7 +85,7 @@ def test_repeating_a_restore_after_a_failover_finishes_it(voters, partitions):
         backup = Backup(drill, partitions)
         backup.throttle(1)
         first = pool.submit(backup.restore, "us", code=1)
-        eventually(lambda: stored(drill, "eu", log) > 0, TIMEOUT)
+        await_arrival(drill, first, log)
         publish(drill, "other", [0])
         with contextlib.ExitStack() as outage:
             if partitions:
@@ -99,6 +104,22 @@ def test_repeating_a_restore_after_a_failover_finishes_it(voters, partitions):
         assert [stored(drill, region, log) for region in voters.regions] == [COUNT + 1] * 2
         drill.cli("failover run", "--to=us --yes")
         assert_backlog(drill, "us", "t", range(COUNT + 1))
+
+
+def test_requests_for_the_deleted_topic_in_the_standby_do_not_stop_a_restore(voters):
+    with AutoDrill(voters, "polled") as drill, concurrent.futures.ThreadPoolExecutor() as pool:
+        backup = Backup(drill)
+        plans = pool.submit(lambda: [backup.restore("us", "--dry-run") for _ in range(10)])
+
+        def poll():
+            while not plans.done():
+                voters.eu.admin("GET", f"persistent/{drill.namespace}/t/internalStats", ok=(404,))
+
+        for poller in [pool.submit(poll) for _ in range(4)]:
+            poller.result()
+        plans.result()
+        backup.restore("us")
+        assert_backlog(drill, "us", "t", range(COUNT))
 
 
 def test_the_standby_forgets_restored_sequence_ids_too(voters):
@@ -144,8 +165,7 @@ def test_an_abandoned_restore_can_be_repeated(voters):
         backup = Backup(drill)
         backup.throttle(1)
         first = pool.submit(backup.restore, "us", code=1)
-        eventually(lambda: first.done() or stored(drill, "eu", "t") > 0, TIMEOUT)
-        assert not first.done(), first.result()
+        await_arrival(drill, first, "t")
         drill.cli("backup status", "--wait --context=us")
         drill.cli("backup abandon-restore", "--yes --context=us")
         first.result()

@@ -134,8 +134,12 @@ package final class TopicProvider: Sendable {
   /// The topic, loaded if necessary; nil if it does not exist. It never creates a partition that is being deleted.
   func storedTopic(_ name: TopicName) async throws -> Topic? {
     if let topic = loadedTopic(name) { return topic }
-    guard !directory.isPresent(name) else { throw BrokerError.notReady("Topic \(name) is being loaded or closed") }
-    return try await catalog.exists(name) ? try await existingTopic(name) : nil
+    let isLoading: Bool = directory.isPresent(name)
+    guard !directory.isLeaving(name) else { throw BrokerError.notReady("Topic \(name) is being closed") }
+    // Before the check of the load, because every request for a missing topic starts one.
+    guard try await catalog.exists(name) else { return nil }
+    guard !isLoading else { throw BrokerError.notReady("Topic \(name) is being loaded") }
+    return try await existingTopic(name)
   }
 
   /// The loaded topic itself, for replication and tests; nil if it is not loaded or not persistent.

@@ -62,6 +62,9 @@ package final class TopicDirectory: Sendable {
     state.withLockedValue { $0.slots[name] != nil || $0.leaving[name] != nil }
   }
 
+  /// Whether the topic is being closed or deleted.
+  func isLeaving(_ name: TopicName) -> Bool { state.withLockedValue { $0.leaving[name] != nil } }
+
   /// The number of topics that are loaded or being loaded.
   package var count: Int { state.withLockedValue { $0.slots.count } }
 
