@@ -10,6 +10,7 @@ import Topics
 final class DeletionWait: DeletionWitness {
   /// How long a topic stays sealed for a deletion that may have been given up.
   private static let sealTime: TimeAmount = .seconds(60)
+  private static let unloaded: BrokerError = .notReady("it was unloaded")
 
   private let broker: Broker
   private let limit: TimeAmount
@@ -26,10 +27,12 @@ final class DeletionWait: DeletionWitness {
 
   func willDelete(_ name: TopicName) async throws {
     do {
-      guard let id: Int64 = try await save(name) else { return }
+      guard case (let id?, let sealed) = try await save(name) else { return }
       var note = DeletionNote(topic: name, id: id, atMs: WallClock.nowMs())
       note.isWithNamespace = try await broker.policies.isMarked(.namespace(name.namespace))
       try await metadata.put(note.key, PolicyJSON.encode(note))
+      // The seal ends with an unload, and the topic may have accepted messages since.
+      if let sealed, topics.loaded(name) !== sealed { throw Self.unloaded }
       announceDeletions(in: name.namespace)
     } catch {
       // Unless it is marked as deleted, the topic serves its clients again.
@@ -66,14 +69,16 @@ final class DeletionWait: DeletionWitness {
     }
   }
 
-  /// Returns the topic's ID in the backup; nil if it has none.
-  private func save(_ name: TopicName) async throws -> Int64? {
+  /// Returns the topic's ID in the backup, if it has one, and the topic, if it had to be sealed.
+  private func save(_ name: TopicName) async throws -> (id: Int64?, sealed: Topic?) {
     if !topics.isPresent(name) {
-      guard let log = try await StoredLog.read(name: name.storagePath, metadata: metadata) else { return nil }
+      guard let log = try await StoredLog.read(name: name.storagePath, metadata: metadata) else { return (nil, nil) }
       // Nobody else can load a topic that is marked as deleted.
-      if broker.policies.isBeingDeleted(name), BackupStanding(log)?.isSaved != false { return BackupProgress(log)?.id }
+      if broker.policies.isBeingDeleted(name), BackupStanding(log)?.isSaved != false {
+        return (BackupProgress(log)?.id, nil)
+      }
     }
-    guard let topic: Topic = try await topics.visit(name) else { return nil }
+    guard let topic: Topic = try await topics.visit(name) else { return (nil, nil) }
     try await requireWorkingBackup(of: topic)
     await topic.eventLoop.perform { topic.backup.seal() }
     topic.eventLoop.scheduleTask(in: Self.sealTime) { [weak self, weak topic] in
@@ -81,7 +86,7 @@ final class DeletionWait: DeletionWitness {
     }
     try await wait(in: name.namespace) { try await topic.eventLoop.submit { try Self.isSaved(topic) }.get() }
     guard try await topic.log.confirmOwnership() else { throw BrokerError.notReady("another broker has taken it") }
-    return try await topic.eventLoop.submit { try BackupProgress(Self.log(of: topic))?.id }.get()
+    return try await (topic.eventLoop.submit { try BackupProgress(Self.log(of: topic))?.id }.get(), topic)
   }
 
   /// While rounds report a problem, the clients stay connected until a round has advanced this topic.
@@ -112,7 +117,7 @@ final class DeletionWait: DeletionWitness {
 
   /// An unloaded topic would look like one that the backup has never seen.
   private static func log(of topic: Topic) throws -> StoredLog {
-    guard let log: StoredLog = topic.log.stored else { throw BrokerError.notReady("it was unloaded") }
+    guard let log: StoredLog = topic.log.stored else { throw unloaded }
     return log
   }
 

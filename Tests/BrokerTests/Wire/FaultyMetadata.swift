@@ -7,6 +7,7 @@ final class FaultyMetadata: MetadataStore {
   private let refused = NIOLockedValueBox<String?>(nil)
   private let hidden = NIOLockedValueBox<String?>(nil)
   private let topicWatches = NIOLockedValueBox<[Task<Void, Never>]>([])
+  private let interlude = NIOLockedValueBox<(part: String, body: @Sendable () async throws -> Void)?>(nil)
 
   init(_ store: any MetadataStore) {
     self.store = store
@@ -18,12 +19,18 @@ final class FaultyMetadata: MetadataStore {
   /// Whether keys with `part` in them cannot be read; `nil` for none.
   func hide(_ part: String?) { hidden.withLockedValue { $0 = part } }
 
+  /// Holds the next write of a key with `part` in it until `body` has run.
+  func delayWrite(of part: String, by body: @escaping @Sendable () async throws -> Void) {
+    interlude.withLockedValue { $0 = (part, body) }
+  }
+
   func put(
     _ key: String, _ value: [UInt8], expected: ExpectedVersion, lease: MetadataLease?
   ) async throws -> MetadataVersion {
     if let part = refused.withLockedValue({ $0 }), key.contains(part) {
       throw MetadataError.storage("refused by a test")
     }
+    try await interlude.withLockedValue { $0.map { key.contains($0.part) } == true ? $0.take() : nil }?.body()
     return try await store.put(key, value, expected: expected, lease: lease)
   }
 

@@ -39,11 +39,11 @@ final class TestRegion: Sendable {
           metadata: store, group: group, logger: logger))
     }
     let ledgers = LedgerClient(metadata: store, group: group, logger: logger)
-    let policies = try await PolicyStore.open(metadata: store, localCluster: cluster, logger: logger)
+    let metadata = FaultyMetadata(store)
+    let policies = try await PolicyStore.open(metadata: metadata, localCluster: cluster, logger: logger)
     try await policies.bootstrap(cluster: ClusterData())
     var configuration = BrokerConfiguration(clusterName: cluster)
     configuration.brokerServicePort = 0
-    let metadata = FaultyMetadata(store)
     let certificates = links ? try LinkCertificates(in: directory) : nil
     if let certificates {
       try certificates.serve(&configuration)
