@@ -50,4 +50,6 @@ for seed in CommandLine.arguments.compactMap({ UInt64($0) }) {
   let counts = simulation.counts.map { "\($0)=\($1)" }.joined(separator: ",")
   print(seed, simulation.digest, counts, failure, separator: "\t")
   fflush(nil)
+  // A batch continues, and its caller reads the lines.
+  if isVerbose, !failure.isEmpty { exit(1) }
 }
