@@ -75,6 +75,22 @@ import Testing
     #expect(zip(ids, ids.dropFirst()).allSatisfy { $0 < $1 })
   }
 
+  @Test(arguments: ["waits", "expires", "is displaced"])
+  func aStandbyFromBeforeTheDelegationFollowsTheActiveRegionsCommit(fate: String) throws {
+    let bench = CoordinatorBench(region: "eu", active) { $0.maximumOpen = 1 }
+    let id = try bench.open()
+    let snapshot = bench.log
+    bench.send(.add(id, topics: [a, b]))
+    #expect(bench.answer { _ in .added }.count == 1)
+    bench.log = snapshot
+    if fate == "expires" { bench.nowMs += 60_000 }
+    bench.reload()
+    if fate == "is displaced" { bench.send(.open(timeoutMs: 60_000), by: "another") }
+    #expect((bench.state.view(of: id) != nil) == (fate == "waits"))
+    bench.handle(.reported([a, b].map { CoordinatorBench.part($0, .committed, id: id) }))
+    #expect(bench.reply(.applied) == [.resolve(id, .committed), .resolve(id, .committed)])
+  }
+
   @Test func timeoutsAreDurableAndLimited() throws {
     let bench = CoordinatorBench()
     #expect(bench.refusal(bench.send(.end(try bench.open(timeoutMs: 0), commits: true))) == .notFound)

@@ -52,8 +52,11 @@ struct OwnTransaction: Sendable {
   private(set) var awaited: [NamespaceName] = []
   private var forwarding: Attempt = Attempt()
   private(set) var isFinished: Bool = false
+  private let isRecovered: Bool
 
-  init(key: TransactionKey, terms: TransactionTerms) { (self.key, self.terms) = (key, terms) }
+  init(key: TransactionKey, terms: TransactionTerms, isRecovered: Bool = false) {
+    (self.key, self.terms, self.isRecovered) = (key, terms, isRecovered)
+  }
 
   var topics: [TopicName] { shares.flatMap { $0.members.map(\.topic) } }
   var memberCount: Int { shares.reduce(0) { $0 + $1.members.count } }
@@ -62,6 +65,9 @@ struct OwnTransaction: Sendable {
   var isEmpty: Bool {
     key.namespace == nil && shares.isEmpty && delegation == nil && wish == nil && decision == nil && !isFinished
   }
+  /// Whether a log from a snapshot may lack its delegation. An abort that is stored here would then hide another region's
+  /// commit, so such a transaction is dropped without an outcome.
+  var mayBeDelegated: Bool { isRecovered && isEmpty }
   /// Whether every topic knows all of its namespaces.
   var isReachKnown: Bool {
     shares.count < 2 || terms.role.isEmpty || shares.allSatisfy { $0.members.allSatisfy { $0.destinations != nil } }
@@ -232,6 +238,11 @@ struct OwnTransaction: Sendable {
       let hasEnded: Bool = delegation.epochs.keys.allSatisfy { journal.outcomes[TransactionKey(key.id, in: $0)] != nil }
       if hasEnded || moment.nowMs >= terms.deadlineMs { log(.finished(key), in: &journal) }
       return
+    }
+    if mayBeDelegated, moment.nowMs >= terms.deadlineMs {
+      journal.counters.timedOut += 1
+      journal.counters.aborted += 1
+      return log(.finished(key), in: &journal)
     }
     awaited = []
     for index in shares.indices where shares[index].isAtomic {

@@ -42,7 +42,8 @@ struct OwnTransactions: Sendable {
   mutating func replay(_ record: CoordinatorRecord) {
     switch record {
     case .reserved(let counter): numbers.restore(reserved: counter)
-    case .opened(let key, let terms): if self[key] == nil { insert(OwnTransaction(key: key, terms: terms)) }
+    case .opened(let key, let terms):
+      if self[key] == nil { insert(OwnTransaction(key: key, terms: terms, isRecovered: true)) }
     case .delegated(let id, _, _, _): update(TransactionKey(id)) { $0.apply(record, isReplay: true) }
     case .joined(let key, _, _, _), .left(let key, _), .adopted(let key), .counted(let key, _, _),
       .decided(let key, _, _), .effective(let key, _, _), .finished(let key):
@@ -82,6 +83,8 @@ struct OwnTransactions: Sendable {
   mutating func makeRoom(for terms: TransactionTerms, in journal: inout CoordinatorJournal) -> String? {
     switch quota.verdict(on: terms) {
     case .admitted: break
+    case .displaces(let id) where self[TransactionKey(id)]?.mayBeDelegated == true:
+      drop(TransactionKey(id), in: &journal)
     case .displaces(let id): update(TransactionKey(id)) { $0.wish(commits: false, in: &journal) }
     case .refused(let message): return message
     }
