@@ -69,6 +69,26 @@ def test_the_last_id_does_not_fall_when_both_regions_crash(voters, drill):
         assert last_id(drill, "us") == last
 
 
+def test_the_last_id_does_not_fall_when_a_crashed_region_takes_over_again(voters, drill):
+    drill.set_quorum()
+    share(drill)
+    drill.enable()
+    drill.await_settled("us")
+    # The kill comes before `us` has saved that the quorum has these.
+    last = publish(drill, "us", count=20)[-1]
+    with down(voters.us):
+        drill.await_failover()
+        assert last_id(drill, "eu") == last
+    drill.await_settled("eu")
+    eventually(lambda: "will change" not in drill.cli("failover plan", "--to=us"), TIMEOUT, 1)
+    with down(voters.eu):
+        voters.us.admin("PUT", f"persistent/{drill.namespace}/t/unload")
+        assert "will change" not in move(drill, "us", "--force --ignore-problems")
+        assert last_id(drill, "us") == last
+    drill.await_settled("us")
+    drill.disable()
+
+
 def test_a_plan_names_the_partitions_whose_last_id_changes(drill):
     def named(options):
         findings = drill.json("failover plan", options)["findings"]

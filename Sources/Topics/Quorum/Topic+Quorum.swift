@@ -21,7 +21,11 @@ extension Topic {
     }
     return try await inTask { topic in
       guard let safe = quorum.safeEnd else { return nil }
-      let end: Position = max(safe, topic.progressCursor.properties[.quorumShownLedger, .quorumShownEntry] ?? .earliest)
+      let saved: [String: Int64] = topic.progressCursor.properties
+      // The previous active region may have shown all that this one inherited, even if an older entry still waits here.
+      let end: Position = max(
+        safe, saved[.quorumShownLedger, .quorumShownEntry] ?? .earliest,
+        saved[.inheritedLedger, .inheritedEntry] ?? .earliest)
       guard end > quorum.savedEnd else { return end }
       // Clients store the answer, so it must not fall after a crash.
       topic.progressCursor.properties[.quorumShownLedger, .quorumShownEntry] = end
