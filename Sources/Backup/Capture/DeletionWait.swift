@@ -31,8 +31,8 @@ final class DeletionWait: DeletionWitness {
       var note = DeletionNote(topic: name, id: id, atMs: WallClock.nowMs())
       note.isWithNamespace = try await broker.policies.isMarked(.namespace(name.namespace))
       try await metadata.put(note.key, PolicyJSON.encode(note))
-      // The seal ends with an unload, and the topic may have accepted messages since.
-      if let sealed, topics.loaded(name) !== sealed { throw Self.unloaded }
+      // The seal ends with an unload, and the topic may have accepted messages since. Another request may have deleted it.
+      if let sealed, try await topics.visit(name) ?? sealed !== sealed { throw Self.unloaded }
       announceDeletions(in: name.namespace)
     } catch {
       // Unless it is marked as deleted, the topic serves its clients again.

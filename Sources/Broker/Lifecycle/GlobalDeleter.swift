@@ -85,7 +85,9 @@ package final class GlobalDeleter: Sendable {
       try await protection.requireUnprotected(name, to: "delete topic \(name)")
       id = try await recordDeletion(of: name, parts, force: force)
     }
-    try await finishDeletions(of: name)
+    do { try await finishDeletions(of: name) } catch let error as BrokerError where error.kind == .notReady {
+      throw BrokerError.notReady("The deletion of \(name) is recorded, and continues by itself. \(error.message)")
+    }
     return try await courier.deliverNow(id, of: name)
   }
 
