@@ -86,7 +86,8 @@ final class DeletionWait: DeletionWitness {
     }
     try await wait(in: name.namespace) { try await topic.eventLoop.submit { try Self.isSaved(topic) }.get() }
     guard try await topic.log.confirmOwnership() else { throw BrokerError.notReady("another broker has taken it") }
-    return try await (topic.eventLoop.submit { try BackupProgress(Self.log(of: topic))?.id }.get(), topic)
+    let id: Int64? = try await topic.eventLoop.submit { try BackupProgress(Self.log(of: topic))?.id }.get()
+    return (id, topic)
   }
 
   /// While rounds report a problem, the clients stay connected until a round has advanced this topic.
