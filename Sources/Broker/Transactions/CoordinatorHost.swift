@@ -136,8 +136,9 @@ final class CoordinatorHost: @unchecked Sendable {
     case .respond(let ticket, let answer): finish(ticket, CoordinatorOutput(answer: answer))
     case .ask(let call):
       // In a rolling upgrade or a rollback, a broker without transactions may answer for the region.
-      let mayBeThere: Bool =
-        if case .end(let id, true, _) = call.question.body { state.view(of: id) != nil } else { false }
+      let open: CoordinatorView.Open? =
+        if case .end(let id, true, _) = call.question.body { state.view(of: id) } else { nil }
+      let mayBeThere: Bool = open.map { $0.status != .open || !$0.topics.isEmpty } ?? false
       run { .answered(call, await $0.ask(call, mayBeThere: mayBeThere)) }
     case .survey(let survey): run { [number] in .surveyed(survey, await $0.parts(for: survey, of: number)) }
     case .checkArrival(let check): checks[check] = run { .checked(check, await $0.result(of: check)) }

@@ -119,8 +119,9 @@ package struct CoordinatorState: Sendable {
     guard isMine(part.id) else { return }
     let key: TransactionKey = TransactionKey(part.id, in: part.topic.namespace)
     let standing: NamespaceStanding = moment.standing(part.topic.namespace)
-    if !part.isLocal, own[TransactionKey(part.id)]?.mayBeDelegated == true {
-      own.drop(TransactionKey(part.id), in: &journal)
+    own.update(TransactionKey(part.id)) {
+      guard !part.isLocal, $0.mayBeDelegated else { return }
+      $0.log(.delegated(part.id, part.topic.namespace, region: part.region, epoch: part.epoch), in: &journal)
     }
     let isJudged: Bool = part.begin?.isAtomic != false && !standing.leavesAlone(epoch: part.epoch, of: part.region)
     if isJudged {

@@ -91,6 +91,30 @@ import Testing
     #expect(bench.reply(.applied) == [.resolve(id, .committed), .resolve(id, .committed)])
   }
 
+  @Test(arguments: [RegionAnswer.ended(.committed), .ended(.aborted), .unknown], [false, true])
+  func aReloadedStandbyAsksTheActiveRegionBeforeItEndsAnEmptyTransaction(told: RegionAnswer, commits: Bool) throws {
+    let bench = CoordinatorBench(region: "eu", active)
+    let id = try bench.open()
+    bench.reload()
+    let end = bench.send(.end(id, commits: commits))
+    #expect(bench.answers[end] == nil)
+    #expect(bench.answer { _ in told }.map(\.region) == ["us"])
+    let succeeds = told == .unknown || (told == .ended(.committed)) == commits
+    #expect(succeeds ? bench.answers[end] == .done(id) : bench.refusal(end) != nil)
+    #expect(bench.state.view(of: id) == nil && (bench.state.outcome(of: id) != nil) == (told == .unknown))
+  }
+
+  @Test func aStandbyFromBeforeTheDelegationStillAddsTopics() throws {
+    let bench = CoordinatorBench(region: "eu", active)
+    let id = try bench.open()
+    bench.reload()
+    bench.handle(.reported([CoordinatorBench.part(a, nil, id: id)]))
+    #expect(bench.state.view(of: id)?.status == .delegated)
+    let add = bench.send(.add(id, topics: [b]))
+    bench.answer { _ in .added }
+    #expect(bench.answers[add] == .done(id))
+  }
+
   @Test func timeoutsAreDurableAndLimited() throws {
     let bench = CoordinatorBench()
     #expect(bench.refusal(bench.send(.end(try bench.open(timeoutMs: 0), commits: true))) == .notFound)

@@ -31,7 +31,7 @@ struct EndRouter: Sendable {
       if isConcerned, let refusal = request.refusal(by: transaction) { return refusal }
       if let delegation = transaction.delegation {
         delegated = Array(delegation.epochs.keys)
-      } else if isConcerned {
+      } else if isConcerned, !transaction.mayBeDelegated || request.namespace != nil {
         // The client need not wait for replication to this standby.
         if !transaction.awaited.isEmpty,
           transaction.namespaces.allSatisfy({ replicas.isCommittedElsewhere(id, in: $0) })
@@ -72,9 +72,14 @@ struct EndRouter: Sendable {
     }
     guard answers.count == namespaces.count else { return nil }
     if let refusal = answers.first(where: { if case .refused = $0 { true } else { false } }) { return refusal }
-    if !delegated.isEmpty { own.drop(key, in: &journal) }
-    // Success means that it holds in every namespace.
     let known: [RegionAnswer] = answers.filter { $0 != .unknown }
+    let isEmpty: Bool = own[key]?.mayBeDelegated == true
+    if isEmpty, known.isEmpty {
+      own.update(key) { $0.wish(commits: commits, in: &journal) }
+      return nil
+    }
+    if isEmpty || !delegated.isEmpty { own.drop(key, in: &journal) }
+    // Success means that it holds in every namespace.
     return known.first { ($0 == .ended(.committed)) != commits } ?? known.first ?? .unknown
   }
 

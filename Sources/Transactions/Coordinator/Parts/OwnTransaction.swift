@@ -65,8 +65,8 @@ struct OwnTransaction: Sendable {
   var isEmpty: Bool {
     key.namespace == nil && shares.isEmpty && delegation == nil && wish == nil && decision == nil && !isFinished
   }
-  /// Whether a log from a snapshot may lack its delegation. An abort that is stored here would then hide another region's
-  /// commit, so such a transaction is dropped without an outcome.
+  /// Whether a log from a snapshot may lack its delegation. An outcome that is stored here would then overrule the active
+  /// region's, so it gets one only if no active region knows it.
   var mayBeDelegated: Bool { isRecovered && isEmpty }
   /// Whether every topic knows all of its namespaces.
   var isReachKnown: Bool {
