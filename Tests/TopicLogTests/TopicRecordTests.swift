@@ -76,6 +76,21 @@ struct TopicRecordTests {
     #expect(try await metadata.get(key)?.value == bytes)
   }
 
+  @Test("leaves no cursor to the next topic of its name, whatever a former owner still saves")
+  func formerOwner() async throws {
+    let former = try await TopicLog.fake(ledgers, metadata)
+    let cursor = try await former.openCursor("s", initial: .earliest)
+    try await TopicLog.remove(name: name, provider: ledgers, metadata: metadata, on: testLoops.next(), logger: quiet)
+    try await former.on {
+      cursor.requireLedger()
+      cursor.properties["id"] = 1
+    }
+    await #expect(throws: TopicLogError.self) { try await cursor.flush() }
+    let next = try await TopicLog.fake(ledgers, metadata)
+    #expect(try await next.on { next.cursors["s"] == nil })
+    try await next.close()
+  }
+
   @Test("does not count the last ledgers as lost when only tiered storage has them")
   func recovery() async throws {
     try await metadata.put(key, record([.archive(copy), .both(copy, verifiedAtMs: .max / 2)]).encoded())

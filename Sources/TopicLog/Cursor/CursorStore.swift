@@ -244,6 +244,8 @@ final class CursorStore: @unchecked Sendable {
   /// or an owner after us.
   private func adoptPresentVersion() async throws {
     guard let present = try await log.metadata.get(key) else {
+      // If a later owner has deleted the topic, the next topic of this name would inherit a new record.
+      try await requireOwnership()
       version = nil
       return
     }
