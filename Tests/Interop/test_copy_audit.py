@@ -97,6 +97,7 @@ def test_a_restored_standby_is_not_elected_until_it_has_its_idle_topics_again(vo
             eventually(lambda: "withheld" in drill.decisions("eu"), TIMEOUT, what=f"{WITNESS} reveals the restore")
             await_lag(drill, "eu was restored from an older copy")
             await_lag(drill, "reset-cursor")
+            await_lag(drill, "Readers may have skipped")
             assert "restored from an older copy" in drill.cli("failover run", "--to=eu --force --yes", code=1)
             assert not drill.is_active("eu")
         drill.await_ok()

@@ -187,7 +187,8 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     let skips: String =
       isRollback
       ? " Replicated subscriptions may have skipped messages that were published in \(region) since the restore: "
-        + "after the repair, move them back with `meridian topics reset-cursor` and --time." : ""
+        + "after the repair, move them back with `meridian topics reset-cursor` and --time. "
+        + "Readers may have skipped the missing messages: restart them from a time before those." : ""
     let accept: String = " To accept this: `meridian accept-loss \(region) --copy \(namespace)`."
     return Finding(
       code, isRollback && isActive ? .critical : .warning,
