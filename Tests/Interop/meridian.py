@@ -6,6 +6,7 @@ import pathlib
 import signal
 import subprocess
 import time
+import traceback
 
 import pulsar
 import requests
@@ -17,7 +18,7 @@ BINARY = os.environ.get("MERIDIAN_BIN", str(pathlib.Path(__file__).parents[2] / 
 IS_SANITIZED = "TSAN_OPTIONS" in os.environ
 
 
-def eventually(check, within=20, every=0.05, what="the condition"):
+def eventually(check, within=20, every=0.05, what=None):
     """Waits until `check()` is truthy and returns it; an exception counts as not yet."""
     if IS_SANITIZED:
         within, every = 3 * within, min(1, 10 * every)
@@ -32,6 +33,9 @@ def eventually(check, within=20, every=0.05, what="the condition"):
         except Exception as error:  # noqa: BLE001 - the last one is reported
             last = error
         time.sleep(every)
+    # A summary of failures has only this message, and a test has many waits.
+    caller = traceback.extract_stack(limit=2)[0]
+    what = what or f"the condition at {os.path.basename(caller.filename)}:{caller.lineno}"
     raise AssertionError(f"{what} did not hold within {within} s; last: {last!r}")
 
 
