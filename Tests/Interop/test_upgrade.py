@@ -4,6 +4,7 @@ Each feature is an iterator. A step checks the state that the steps before it le
 """
 
 import contextlib
+import functools
 import itertools
 import json
 import signal
@@ -68,7 +69,9 @@ def deduplication(near, far):
         yield
 
 
-def schemas(near, far):
+def schemas(near, far, may_skip=False):
+    """`may_skip`: a link that ends at a broker of 0.2.0 carries no history, so a schema can get a second, high number."""
+
     def schema(fields):
         return AvroSchema(None, schema_definition={"type": "record", "name": "Order", "fields": fields})
 
@@ -80,7 +83,12 @@ def schemas(near, far):
         subscriptions.await_messages(near, name, far)
         for site in (near, far):
             versions = site.admin("GET", f"schemas/demo/orders/{name}/schemas")["getSchemaResponses"]
-            assert [json.loads(one["data"])["fields"][-1] for one in versions] == fields
+            added = []
+            for one in versions:
+                field = json.loads(one["data"])["fields"][-1]
+                if not (may_skip and one["version"] >= 2**40 and field in added):
+                    added.append(field)
+            assert added == fields
             with contextlib.closing(site.client()) as client, pytest.raises(pulsar.IncompatibleSchema):
                 client.create_producer(f"demo/orders/{name}", schema=schema([{"name": "f0", "type": "string"}]))
         yield
@@ -219,7 +227,8 @@ def sites(tmp_path, release):
 @each_release(V0_2_0, V0_3_0, V0_4_0)
 def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites, release):
     us, eu = sites
-    replicated = (deduplication, schemas, compacted_view, replicated_subscription)
+    typed = functools.partial(schemas, may_skip=release is V0_2_0)
+    replicated = (deduplication, typed, compacted_view, replicated_subscription)
     features = [feature(us, eu) for feature in replicated]
     if release is V0_2_0:
         transactions = None
