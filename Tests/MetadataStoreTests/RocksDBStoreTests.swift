@@ -32,6 +32,36 @@ import Testing
     }
   }
 
+  @Test func startsFromCopiesOfOneDiskDifferByTheTimeBetweenThem() async throws {
+    try await withStore { store, directory in
+      try await LedgerNumbers.skipAhead(nowMs: 0, in: store)
+      _ = try await store.nextSequence("ledger-id")
+      var ids: [Int64] = []
+      for seconds: Int64 in [1, 2, 12, 13] {
+        let copy = try await crashedCopy(directory, "copy-\(seconds)")
+        try await LedgerNumbers.skipAhead(nowMs: seconds * 1000, in: copy)
+        ids.append(try await copy.nextSequence("ledger-id"))
+        try await copy.close()
+      }
+      #expect(ids == [110, 118, 198, 206])
+    }
+  }
+
+  @Test func aRaiseThatNeedsNoWriteSurvivesACrashAndAClose() async throws {
+    try await withStore { _, directory in
+      let raised = try await crashedCopy(directory, "raised")
+      _ = try await raised.nextSequence("s")
+      try await raised.raiseSequence("s", to: 50)
+      try FileManager.default.copyItem(atPath: directory.file("raised"), toPath: directory.file("crashed"))
+      try await raised.close()
+      for (name, expected) in [("raised", 51), ("crashed", 101)] {
+        let opened = try await RocksDBStore.open(path: directory.file(name))
+        #expect(try await opened.nextSequence("s") == expected)
+        try await opened.close()
+      }
+    }
+  }
+
   /// A copy of an open store's files is what a crash at this moment leaves.
   private func crashedCopy(_ directory: TemporaryDirectory, _ name: String) async throws -> RocksDBStore {
     let copy = directory.file(name)

@@ -212,7 +212,7 @@ public final class RocksDBStore: MetadataStore {
 
   /// Sees to it that later numbers of the sequence are above `number`. Writes only if they would not be.
   public func raiseSequence(_ name: String, to number: Int64) async throws {
-    if writer.isSequence(name, above: number) { return }
+    if writer.skipNumbers(name, through: number) { return }
     _ = try await writer.perform(.raiseSequence(name, to: number))
   }
 

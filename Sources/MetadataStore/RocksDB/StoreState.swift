@@ -38,6 +38,14 @@ struct SequenceBlock: Equatable {
     defer { next += 1 }
     return next
   }
+
+  /// Returns false if the block ends before `number`. It skips no further: if it dropped its rest instead, two starts from
+  /// copies of one disk would continue with the same ledger IDs, although the later one asks to skip more.
+  mutating func skip(through number: Int64) -> Bool {
+    guard number <= limit else { return false }
+    next = max(next, number + 1)
+    return true
+  }
 }
 
 /// Decides requests one after the other and collects what they change into one group, to be written atomically.

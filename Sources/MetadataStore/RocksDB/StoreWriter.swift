@@ -46,9 +46,9 @@ final class StoreWriter: @unchecked Sendable {
     blocks.withLockedValue { $0[name]?.take() }
   }
 
-  /// Whether the next number is known to be above `number`.
-  func isSequence(_ name: String, above number: Int64) -> Bool {
-    blocks.withLockedValue { ($0[name]?.next ?? 0) > number }
+  /// Passes over the numbers up to `number`. Returns false if that needs a write.
+  func skipNumbers(_ name: String, through number: Int64) -> Bool {
+    blocks.withLockedValue { $0[name]?.skip(through: number) ?? false }
   }
 
   /// Decides the request and answers, on the thread, when its effects are durable and published.
