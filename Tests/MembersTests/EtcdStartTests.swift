@@ -35,6 +35,11 @@ import Testing
     for states in ["dld", "dud", "dub", "uuu"] { #expect(start(states, mayForm: mayForm) == "wait") }
   }
 
+  @Test func anIdentityIsUnusedOnlyIfAMemberThatHasCaughtUpSaysSo() {
+    #expect(["add", "fdd", "ada"].map { start($0) } == ["wait", "wait", "wait"])
+    #expect(["ald", "aud", "ad"].map { start($0) } == ["join", "join", "join"])
+  }
+
   @Test func dataIsSetAsideOnlyAfterAReplacementAndWithAQuorum() {
     for states in [nil, "duu", "fuu", "ald"] { #expect(start(states, hasData: true) == "resume") }
     #expect(start("auu", hasData: true) == "rejoin")

@@ -24,19 +24,23 @@ enum EtcdStart: Equatable {
       self = mayForm ? .form : .wait("no other member answers, and this is neither a first installation nor a restore")
     } else if let own, own.status != nil {
       self = .wait("another process is running as member \(own.name)")
-    } else if let own, !own.hasStarted {
+    } else if let own, !own.hasStarted, let members: [EtcdMember] = view?.members {
       if mayForm, !own.ownName.isEmpty {
         self = .form
+      } else if !members.contains(where: \.hasStarted) {
+        self = .wait("another member is forming a new cluster, which this member may not do")
       } else {
-        let hasFormed: Bool = view?.members.contains(where: \.hasStarted) == true
-        self = hasFormed ? .join : .wait("another member is forming a new cluster, which this member may not do")
+        // A member that replays its log lists a used identity as unused, and serves no client until it has caught up. The
+        // other one of two members cannot get that far alone, but has every committed entry.
+        self = members.count == 2 || members.contains { $0.status != nil } ? .join : Self.noQuorum
       }
     } else {
-      self =
-        hasQuorum
-        ? .rejoin(replacing: own)
-        : .wait("the other members have no quorum; start them, or restore the metadata from a backup")
+      self = hasQuorum ? .rejoin(replacing: own) : Self.noQuorum
     }
+  }
+
+  private static var noQuorum: EtcdStart {
+    .wait("the other members have no quorum; start them, or restore the metadata from a backup")
   }
 }
 
