@@ -25,12 +25,12 @@ struct AdoptionRepeats: Sendable {
 
   private var replacement: String { "meridian replication refill \(topic.partitionedTopic) --region REGION --replace" }
 
-  /// A copy that was replaced after the backup has the same messages again, and its indices restart.
+  /// A topic that was replaced or restored since the metadata's backup has the same messages again, and its indices restart.
   func requireOneCopy(_ parts: [Part], in listed: [LedgerID]) async throws {
     let order: [LedgerID] = Set(listed + parts.map(\.id)).sorted()
     for part in parts {
-      guard let first: EntryHeader = try await front(of: part.id, parts), let stamp = first.brokerEntryMetadata?.origin,
-        stamp.incarnation != 0, let index: Int64 = Self.firstIndex(in: first)
+      guard let first: EntryHeader = try await front(of: part.id, parts), let broker = first.brokerEntryMetadata,
+        broker.origin.map({ $0.incarnation != 0 }) ?? broker.isRestored, let index: Int64 = Self.firstIndex(in: first)
       else { continue }
       for earlier in order.reversed() where earlier < part.id {
         // A ledger that cannot be read repeats nothing.
@@ -44,11 +44,13 @@ struct AdoptionRepeats: Sendable {
             "\(problem) Get them from the other regions instead: \(replacement). Or adopt the ledgers into another topic with --of"
           )
         }
-        // The indices also repeat if one backup was restored twice.
-        guard let other: OriginStamp = before.brokerEntryMetadata?.origin,
-          (other.region, other.incarnation) == (stamp.region, stamp.incarnation),
-          (other.ledgerID, other.entryID) >= (stamp.ledgerID, stamp.entryID)
-        else { break }
+        // The indices also repeat if one backup of the metadata was restored twice.
+        if let stamp: OriginStamp = broker.origin {
+          guard let other: OriginStamp = before.brokerEntryMetadata?.origin,
+            (other.region, other.incarnation) == (stamp.region, stamp.incarnation),
+            (other.ledgerID, other.entryID) >= (stamp.ledgerID, stamp.entryID)
+          else { break }
+        }
         throw AdminFailure(
           409,
           "\(problem) Adopt only ledger \(part.id) and the later ones, with --ledgers. Adopt the earlier ones into another topic with --of"

@@ -138,13 +138,15 @@ struct OrphanRoutesTests {
     }
   }
 
-  @Test("of a copy that has replaced the listed one are refused, and so are two copies at once")
-  func replacedCopy() async throws {
+  @Test(
+    "of a copy that has replaced the listed one are refused, and so are two copies at once",
+    arguments: ["eu", nil])
+  func replacedCopy(origin: String?) async throws {
     try await BookieAdminFixture.run(bookies: 3) { api in
       try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
-      let entries = try (0..<4).map { try Self.entry($0, names: Self.topic, from: "eu") }
+      let entries = try (0..<4).map { try Self.entry($0, names: Self.topic, from: origin) }
       let old = try await Self.lost(Array(entries[..<2]), api)
-      _ = try await Self.lost([Self.restamped(entries[0]), entries[1]], api)
+      _ = try await Self.lost([Self.restamped(entries[0], isRestored: origin == nil), entries[1]], api)
       _ = try await Self.lost(Array(entries[2...]), api)
       let adopt = "/api/v1/ledger/adopt?topic=\(Self.topic)"
       let both = try await api.call("PUT", adopt)
@@ -187,10 +189,10 @@ struct OrphanRoutesTests {
   }
 
   /// The same entry, stored at another time.
-  private static func restamped(_ entry: ByteBuffer) throws -> ByteBuffer {
+  private static func restamped(_ entry: ByteBuffer, isRestored: Bool = false) throws -> ByteBuffer {
     let header = try EntryHeader.parse(entry)
     var (copy, broker) = (ByteBuffer(), try #require(header.brokerEntryMetadata))
-    broker.brokerTimestampMs = 9_000
+    (broker.brokerTimestampMs, broker.isRestored) = (9_000, isRestored)
     broker.encode(into: &copy)
     copy.writeImmutableBuffer(header.producerBytes)
     return copy
