@@ -147,6 +147,33 @@ import Testing
     #expect(topic.schemas == Array(schemas.prefix(2)))
   }
 
+  @Test func aRecordFromTheMiddleOfADeletionGivesTheSuccessorNoSchemas() async throws {
+    var (series, first, second) = (try ScriptedSeries(), try ScriptedLog("t-partition-0"), try ScriptedLog("t", id: 2))
+    let old = [schema(0, at: 400), schema(1, at: 450)]
+    series.save(&first, at: 1000) { $0.schemas = old }
+    try await series.endRound(at: 1000)
+    (series.deletions, second.createdAtMs) = ([SavedDeletion(topic: first.id, atMs: 1500)], 3000)
+    series.pack.add(SavedMetadata(topic: second.id.name, atMs: 2000, partitions: 1, schemas: old))
+    try await series.endRound(at: 2000)
+    second.add("second", at: 3500)
+    series.save(&second, at: 5000) { $0.schemas = [schema(0, at: 3100)] }
+    series.pack.add(SavedMetadata(topic: second.id.name, atMs: 5000, schemas: [schema(0, at: 3100)]))
+    try await series.endRound(at: 5000)
+    #expect(try await series.restore(at: 4000).cut.topics().map(\.schemas) == [[schema(0, at: 3100)]])
+  }
+
+  @Test func aSuccessorsRecordDoesNotReplaceASchemaThatWasSavedLate() async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    series.save(&log, at: 1000)
+    try await series.endRound(at: 1000)
+    log.add("first", at: 2500) { $0.schemaVersion = ByteBuffer(bytes: SchemaRecord.bytes(of: 0)) }
+    series.save(&log, at: 3500) { $0.schemas = [schema(0, at: 2000)] }
+    series.deletions = [SavedDeletion(topic: log.id, atMs: 3600)]
+    series.pack.add(SavedMetadata(topic: log.id.name, atMs: 5000, schemas: [schema(0, at: 4000)]))
+    try await series.endRound(at: 5000)
+    #expect(try await series.restore(at: 3000).cut.topics().map(\.schemas) == [[schema(0, at: 2000)]])
+  }
+
   @Test func theChunksOfAMessageCanHaveDifferentPublishTimes() async throws {
     var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
     for (index, label) in ["abandoned0", "a0", "a1"].enumerated() {

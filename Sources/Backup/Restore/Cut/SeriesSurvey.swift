@@ -93,10 +93,15 @@ struct SeriesSurvey: Sendable {
   var catalogNames: Set<TopicName> { Set(earlier.keys) }
 
   /// Changes are dated late while no leader watches, so a record can describe a topic that has been deleted.
-  func catalog(of name: TopicName) -> (metadata: SavedMetadata?, next: SavedMetadata?, schemas: SchemaSurvey) {
-    var (record, schemas): (Record?, SchemaSurvey) = (earlier[name], SchemaSurvey())
+  /// - Parameter own: the schemas that the topic's logs have saved. A record that contradicts them is of another topic.
+  func catalog(of name: TopicName, having own: [SavedSchema]) -> (
+    metadata: SavedMetadata?, next: SavedMetadata?, schemas: SchemaSurvey
+  ) {
+    let numbered: [Int64: SavedSchema] = Dictionary(own.map { ($0.version, $0) }) { first, _ in first }
+    func agrees(_ record: Record) -> Bool { record.metadata.schemas.allSatisfy { numbered[$0.version] ?? $0 == $0 } }
+    var (record, schemas): (Record?, SchemaSurvey) = (earlier[name].flatMap { agrees($0) ? $0 : nil }, SchemaSurvey())
     if let next: Record = later[name] {
-      schemas.add(next.metadata.schemas, of: next.manifest, isEarlier: false)
+      if agrees(next) { schemas.add(next.metadata.schemas, of: next.manifest, isEarlier: false) }
       if record?.metadata.atMs ?? .max < deletions.latest(of: name) ?? .min { record = nil }
     }
     // A deletion removes the schemas before the topic.

@@ -13,11 +13,13 @@ struct TopicCut: Sendable {
   /// Nil if the name had no topic.
   fileprivate init?(_ name: TopicName, logs ids: [SavedTopicID], in cut: RestoreCut) throws {
     let logs: [LogCut] = ids.compactMap { cut.logs[$0] }
-    var (metadata, next, known) = cut.survey.catalog(of: name)
+    let (atMs, used): (Int64, Set<Int64>) = (cut.survey.scope.atMs, logs.reduce([]) { $0.union($1.usedSchemas) })
+    let own: SchemaSurvey = logs.reduce(into: SchemaSurvey()) { $0.formUnion($1.survey.schemas) }
+    var (metadata, next, known) = cut.survey.catalog(of: name, having: own.schemas(at: atMs, used: used))
     let needed: Int = ids.compactMap(\.name.partition).max().map { $0 + 1 } ?? 0
     if needed > metadata?.partitions ?? 0, next?.partitions != nil { metadata = next }
-    for log in logs { known.formUnion(log.survey.schemas) }
-    schemas = known.schemas(at: cut.survey.scope.atMs, used: logs.reduce([]) { $0.union($1.usedSchemas) })
+    known.formUnion(own)
+    schemas = known.schemas(at: atMs, used: used)
     let isWhole: Bool = ids.contains { $0.name.partition == nil }
     guard !isWhole || needed == 0 else {
       throw BackupError(.invalid, "the backup has \(name) both with and without partitions: restore another time")
