@@ -35,9 +35,9 @@ import Testing
     for states in ["dld", "dud", "dub", "uuu"] { #expect(start(states, mayForm: mayForm) == "wait") }
   }
 
-  @Test func anIdentityIsUnusedOnlyIfAMemberThatHasCaughtUpSaysSo() {
-    #expect(["add", "fdd", "ada"].map { start($0) } == ["wait", "wait", "wait"])
-    #expect(["ald", "aud", "ad"].map { start($0) } == ["join", "join", "join"])
+  @Test func anIdentityIsUnusedOnlyIfAQuorumSaysSo() {
+    for states in ["add", "fdd", "ald", "fld", "aud"] { #expect(start(states) == "wait") }
+    for states in ["auu", "auuud", "ad", "al"] { #expect(start(states) == "join") }
   }
 
   @Test func dataIsSetAsideOnlyAfterAReplacementAndWithAQuorum() {

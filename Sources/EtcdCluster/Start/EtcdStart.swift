@@ -30,9 +30,9 @@ enum EtcdStart: Equatable {
       } else if !members.contains(where: \.hasStarted) {
         self = .wait("another member is forming a new cluster, which this member may not do")
       } else {
-        // A member that replays its log lists a used identity as unused, and serves no client until it has caught up. The
-        // other one of two members cannot get that far alone, but has every committed entry.
-        self = members.count == 2 || members.contains { $0.status != nil } ? .join : Self.noQuorum
+        // A member that is cut off, or replays its log, can list a used identity as unused. The other one of two members
+        // cannot have a quorum, but has every committed entry.
+        self = hasQuorum || members.count == 2 ? .join : Self.noQuorum
       }
     } else {
       self = hasQuorum ? .rejoin(replacing: own) : Self.noQuorum
