@@ -223,12 +223,12 @@ final class StoreWriter: @unchecked Sendable {
     _ = decide(state.leases.keys.sorted().map { StoreRequest.endLease($0) })
     guard failure == nil else { return }
     let batch = RocksWriteBatch()
-    for (name, block) in blocks.withLockedValue({ $0 }) {
+    // A number that was taken during the write would be given again.
+    for (name, block) in blocks.withLockedValue({ exchange(&$0, with: [:]) }) {
       batch.put(StoreEncoding.sequence(name), StoreEncoding.bytes(block.next - 1))
     }
     // Were this write lost, numbers would be skipped, which is allowed.
     if !batch.isEmpty { try? database.write(batch, .synced) }
-    blocks.withLockedValue { $0 = [:] }
   }
 
   private func storedRecord(_ key: String) throws -> StoredRecord? {
