@@ -39,10 +39,11 @@ struct AdoptionRepeats: Sendable {
         let problem: String =
           "Ledger \(part.id) does not continue ledger \(earlier), so \(topic) could store messages twice."
         if listed.contains(earlier) {
+          let ids: String = parts.filter { $0.id >= part.id }.map { "\($0.id)" }.joined(separator: ",")
           throw AdminFailure(
             409,
-            "\(problem) Get them from the other regions instead: \(replacement). Or adopt the ledgers into another topic with --of"
-          )
+            "\(problem) If it is replicated, get them from the other regions instead: \(replacement). "
+              + "Or adopt the ledgers into another topic: meridian ledgers adopt NAME --ledgers \(ids)")
         }
         // The indices also repeat if one backup of the metadata was restored twice.
         if let stamp: OriginStamp = broker.origin {
