@@ -73,6 +73,15 @@ struct ConfigurationChecks {
           guard let other = destination.state(of: state.namespace), !other.destinations.contains(from),
             !other.excluded.contains(from)
           else { return nil }
+          // One-way replication can be intended, but hardly between two standbys that both replicate to the active region.
+          if let active: String = state.active?.region, state.destinations.contains(active),
+            other.destinations.contains(active)
+          {
+            return Finding(
+              .oneSided, .warning, of: .init(namespace: state.namespace),
+              "\(to) does not replicate to \(from), which would get no messages after a failover to \(to)",
+              remedy: "Run: meridian replication enable \(state.namespace) --regions \(active),\(from),\(to)")
+          }
           return Finding(
             .oneSided, .notice, of: .init(namespace: state.namespace),
             "\(from) replicates to \(to), but \(to) "

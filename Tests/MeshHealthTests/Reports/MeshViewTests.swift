@@ -1,3 +1,4 @@
+import Catalog
 import Statistics
 import TestSupport
 import Testing
@@ -79,6 +80,22 @@ import Testing
       drift.description(values: ["us": ["grant/app": "[1]"], "eu": [:]])
         == "grant/app differs (eu: not set, overridden locally; us: [1])")
     #expect(PolicyDrift.find(in: [us, us]).isEmpty)
+  }
+
+  @Test func aStandbyThatOmitsAnotherOneIsAWarning() {
+    func severities(active: String?, eu destinations: [String]) -> [Finding.Severity] {
+      var home = NamespaceHome()
+      home.region = active
+      var statuses = [("us", ["eu", "ap"]), ("eu", destinations), ("ap", ["us", "eu"])].map {
+        Fixture.status($0, to: $1)
+      }
+      for index in statuses.indices { statuses[index].namespaces[0].active = .init(home) }
+      return ConfigurationChecks(statuses: statuses, policies: [:]).findings.with(.oneSided).map(\.severity)
+    }
+    #expect(severities(active: "us", eu: ["us"]) == [.warning])
+    #expect(severities(active: "us", eu: ["us", "ap"]).isEmpty)
+    #expect(severities(active: nil, eu: ["us"]) == [.notice])
+    #expect(severities(active: "us", eu: []) == [.notice, .notice], "one-way replication")
   }
 
   @Test func aCursorWithoutAReplicatorIsAFault() {

@@ -16,7 +16,7 @@ final class Remedies: @unchecked Sendable {
     case abandonRestore(String)
     case dropTrimmed(TopicName, String)
     case dismissClients, shareIDs, enableElections, restartElections, consumeBacklog, storeAddress, useForeignTopic
-    case awaitRetention
+    case awaitRetention, enableReplication
   }
 
   private let sites: Deployment
@@ -90,6 +90,7 @@ final class Remedies: @unchecked Sendable {
     case .closed: return [.refill(region)]
     case .restore: return [.abandonRestore(region)]
     case .sharedAddress where says("disagree"): return [.storeAddress]
+    case .oneSided: return [.enableReplication]
     case .missingClients: return [.dismissClients]
     case .messageIDs where says("--message-ids shared"):
       let topics: [TopicName] = workload.topics.filter { says("(\($0))") || says("(topic \($0))") }
@@ -137,6 +138,7 @@ final class Remedies: @unchecked Sendable {
       ]
       try await commands.send("PUT", "/api/v1/ledger/adopt", query: query, in: region)
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region)
+    case .enableReplication: try await commands.enableReplication(of: Mix.namespace)
     case .dismissClients: try await commands.dismissClients()
     case .shareIDs: try await commands.failOver(to: sites.active.name, sharesIDs: true)
     case .awaitRetention:
