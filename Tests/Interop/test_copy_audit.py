@@ -236,6 +236,10 @@ def test_messages_at_reused_positions_are_delivered_and_not_replaced_silently(vo
         assert_backlog(drill, "us", "t", range(15, 20))
 
 
+def log_since_start(site):
+    return (site.directory / "log").read_text().rpartition("broker started")[2]
+
+
 @pytest.mark.parametrize("active", ["us", "eu"])
 def test_a_restored_vote_that_the_others_have_deleted_can_be_disabled(voters, active):
     with AutoDrill(voters, "vote", "") as drill:
@@ -246,7 +250,11 @@ def test_a_restored_vote_that_the_others_have_deleted_can_be_disabled(voters, ac
         drill.cli("failover run", f"--to={active} --yes")
         restore_snapshot(voters.us)
         await_lag(drill, "serves no clients. Run `meridian failover auto disable")
+        eventually(lambda: "link=us->eu [GeoReplication] link established" in log_since_start(voters.us), TIMEOUT)
         drill.disable()
+        if active == "eu":
+            log = log_since_start(voters.us)
+            assert log.index("active in eu") < log.index("turned elections off"), "us has served in its old epoch"
         eventually(lambda: [name for name in voters.regions if drill.is_active(name)] == [active], TIMEOUT)
         publish(drill, "t", range(10, 20), active)
         drill.await_ok()

@@ -47,7 +47,9 @@ package struct AutoFailover: Sendable {
       guard order.isDrained != true else { return try await handOverDrained(namespace, to: target) }
       command = .handOver(to: target, isDrained: false)
     case .takeOver: command = .takeOver(acceptsLoss: order.acceptsLoss == true)
-    case .overrule: command = .overrule
+    case .overrule:
+      try await broker.mandateFollower.acceptRefused(in: namespace, broker)
+      command = .overrule
     case .forget:
       // First, so that the vote remains if this fails, and the command can be repeated.
       try await LeaseMarks(broker: broker).remove(in: namespace)

@@ -47,6 +47,16 @@ final class MandateFollower: Sendable {
     }
   }
 
+  /// Before elections are overruled. A region that has missed a failover would otherwise serve until its next fetch.
+  func acceptRefused(in namespace: NamespaceName, _ broker: Broker) async throws {
+    let present: NamespaceHome = broker.resolver.home(of: namespace)
+    guard let rival: NamespaceHome = state.withLockedValue({ $0.rivals[namespace] }), rival > present,
+      let next: NamespaceHome = present.learning(rival, in: broker.policies.localCluster, nowMs: WallClock.nowMs())
+    else { return }
+    try await broker.failover.storeForVoters(
+      next, of: namespace, basedOn: next == rival ? nil : present, isCopy: next == rival)
+  }
+
   /// Runs until it is cancelled.
   func run(_ broker: Broker) async {
     guard !broker.initialConfiguration.isWitness else { return }
