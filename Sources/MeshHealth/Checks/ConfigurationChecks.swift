@@ -77,10 +77,11 @@ struct ConfigurationChecks {
           if let active: String = state.active?.region, state.destinations.contains(active),
             other.destinations.contains(active)
           {
+            let regions: [String] = Set(state.destinations + other.destinations + [from]).sorted()
             return Finding(
               .oneSided, .warning, of: .init(namespace: state.namespace),
               "\(to) does not replicate to \(from), which would get no messages after a failover to \(to)",
-              remedy: "Run: meridian replication enable \(state.namespace) --regions \(active),\(from),\(to)")
+              remedy: "Run: meridian replication enable \(state.namespace) --regions \(regions.joined(separator: ","))")
           }
           return Finding(
             .oneSided, .notice, of: .init(namespace: state.namespace),

@@ -98,6 +98,15 @@ import Testing
     #expect(severities(active: "us", eu: []) == [.notice, .notice], "one-way replication")
   }
 
+  @Test func theRemedyForAnOmittedStandbyListsEveryRegion() {
+    var home = NamespaceHome()
+    home.region = "us"
+    var statuses = [Fixture.status("eu", to: ["us", "sa"]), Fixture.status("ap", to: ["us", "eu", "sa"])]
+    for index in statuses.indices { statuses[index].namespaces[0].active = .init(home) }
+    let remedies = ConfigurationChecks(statuses: statuses, policies: [:]).findings.with(.oneSided).map(\.remedy)
+    #expect(remedies == ["Run: meridian replication enable a/b --regions ap,eu,sa,us"])
+  }
+
   @Test func aCursorWithoutAReplicatorIsAFault() {
     var us = us
     us.unservedCursors = [UnservedCursor(topic: "persistent://a/b/t", remote: "ap")]
