@@ -46,7 +46,7 @@ final class StoreWriter: @unchecked Sendable {
     blocks.withLockedValue { $0[name]?.take() }
   }
 
-  /// Passes over the numbers up to `number`. Returns false if that needs a write.
+  /// Skips the numbers up to `number`. Returns false if that needs a write.
   func skipNumbers(_ name: String, through number: Int64) -> Bool {
     blocks.withLockedValue { $0[name]?.skip(through: number) ?? false }
   }
@@ -223,7 +223,7 @@ final class StoreWriter: @unchecked Sendable {
     _ = decide(state.leases.keys.sorted().map { StoreRequest.endLease($0) })
     guard failure == nil else { return }
     let batch = RocksWriteBatch()
-    // A number that was taken during the write would be given again.
+    // Emptied first, because a number that is taken during the write would be given again after a restart.
     for (name, block) in blocks.withLockedValue({ exchange(&$0, with: [:]) }) {
       batch.put(StoreEncoding.sequence(name), StoreEncoding.bytes(block.next - 1))
     }
