@@ -140,6 +140,8 @@ struct FaultRun {
       if isVerbose { print("ledgers with copies that repair has not made whole: \(left.count)") }
       if isLast, !left.isEmpty {
         for id in left.prefix(3) { await printLog(of: id, fleet) }
+        // Without a mark the repair was forgotten; with one it has failed, or waits.
+        for id in left.prefix(3) { report.violations.append(await load.describeMark(id)) }
         report.violations.append(
           "after \(repairTime) repair has left copies of \(left.count) ledgers: \(report.copies.problems.sorted { $0.key < $1.key })"
         )

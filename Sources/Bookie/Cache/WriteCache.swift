@@ -12,6 +12,8 @@ struct WriteCache {
   private(set) var active = WriteCacheHalf()
   private(set) var flushing: WriteCacheHalf?
   private var refused = RefusedEntries()
+  /// Refused too, but served, because an earlier copy may be stored. That copy may also be damaged or missing.
+  private var refusedRepeats = RefusedEntries()
   /// Halves that were active before this one.
   private var halves = 0
 
@@ -38,18 +40,31 @@ struct WriteCache {
     places: EntryPlaces? = nil
   ) -> Place {
     let place = Place(half: halves, segment: active.insert(segment, entries, places: places))
-    guard !refused.isEmpty else { return place }
-    for entry in entries { refused.remove(ledgerID: entry.ledgerID, entryID: entry.entryID) }
+    guard !refused.isEmpty || !refusedRepeats.isEmpty else { return place }
+    for entry in entries {
+      refused.remove(ledgerID: entry.ledgerID, entryID: entry.entryID)
+      refusedRepeats.remove(ledgerID: entry.ledgerID, entryID: entry.entryID)
+    }
     return place
   }
 
   /// The journal has refused an entry that came with the batch at `place`. Once it is flushed it is durable all the same, and
   /// what has come in its stead may be in the journal.
-  mutating func refuse(ledgerID: Int64, entryID: Int64, at place: Place) {
+  mutating func refuse(ledgerID: Int64, entryID: Int64, at place: Place, isRepeat: Bool = false) {
     let present =
       active.item(ledgerID: ledgerID, entryID: entryID).map { Place(half: halves, segment: $0.segment) }
       ?? flushing?.item(ledgerID: ledgerID, entryID: entryID).map { Place(half: halves - 1, segment: $0.segment) }
-    if present == place { refused.insert(ledgerID: ledgerID, entryID: entryID) }
+    guard present == place else { return }
+    if isRepeat {
+      refusedRepeats.insert(ledgerID: ledgerID, entryID: entryID)
+    } else {
+      refused.insert(ledgerID: ledgerID, entryID: entryID)
+    }
+  }
+
+  /// Whether an entry is served although the journal has refused it.
+  func isRefusedRepeat(ledgerID: Int64, entryID: Int64) -> Bool {
+    refusedRepeats.contains(ledgerID: ledgerID, entryID: entryID)
   }
 
   /// Whether an entry is here only, and not in the journal.
@@ -95,6 +110,11 @@ struct WriteCache {
     active.contains(ledgerID: ledgerID) || flushing?.contains(ledgerID: ledgerID) ?? false
   }
 
+  /// Whether the entry is here, even if the journal has refused it.
+  func contains(ledgerID: Int64, entryID: Int64) -> Bool {
+    (active.item(ledgerID: ledgerID, entryID: entryID) ?? flushing?.item(ledgerID: ledgerID, entryID: entryID)) != nil
+  }
+
   /// The entries of a ledger, in no order.
   func entryIDs(of ledgerID: Int64) -> [Int64] {
     active.items(of: ledgerID).map(\.entryID) + (flushing?.items(of: ledgerID).map(\.entryID) ?? [])
@@ -113,6 +133,7 @@ struct WriteCache {
   mutating func flushed() {
     flushing = nil
     refused.keep { [active] in active.entry(ledgerID: $0, entryID: $1) != nil }
+    refusedRepeats.keep { [active] in active.item(ledgerID: $0, entryID: $1) != nil }
   }
 
   mutating func remove(ledgerID: Int64) {

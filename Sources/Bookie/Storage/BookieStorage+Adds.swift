@@ -117,7 +117,7 @@ extension BookieStorage {
           completion: .receipts(
             target, receipts.reply,
             refusal: { [self] in
-              forget(written, at: place, except: except.union(repeated))
+              forget(written, at: place, except: except, repeated: repeated)
               return written.refusal(.ioError, except: except)
             }), offer: offer))
     }
@@ -125,10 +125,10 @@ extension BookieStorage {
   }
 
   /// A full disk has kept a batch out of the journal: nobody may take its new entries for stored.
-  private func forget(_ batch: AddBatch, at place: WriteCache.Place, except: Set<Int>) {
+  private func forget(_ batch: AddBatch, at place: WriteCache.Place, except: Set<Int>, repeated: Set<Int>) {
     state.withLockedValue { state in
       for (index, add) in batch.adds.enumerated() where !except.contains(index) {
-        state.cache.refuse(ledgerID: add.ledgerID, entryID: add.entryID, at: place)
+        state.cache.refuse(ledgerID: add.ledgerID, entryID: add.entryID, at: place, isRepeat: repeated.contains(index))
       }
     }
   }

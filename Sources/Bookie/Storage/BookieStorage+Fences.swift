@@ -7,6 +7,8 @@ extension BookieStorage {
     let fence: (ledgerID: Int64, key: LedgerMasterKey?)?
     let isUrgent: Bool
     switch request {
+    case .read(let read) where read.flags.contains(.durable) && !read.flags.contains(.fencing):
+      return readNow(request, DurableRead(read, storage: self, target: target), read.flags.contains(.highPriority))
     case .read(let read):
       fence = read.flags.contains(.fencing) ? (read.ledgerID, read.masterKey) : nil
       isUrgent = fence != nil || read.flags.contains(.highPriority)
@@ -65,10 +67,15 @@ extension BookieStorage {
   /// after a crash, too.
   func confirm(_ add: AddRequest, from target: any ReplyTarget) {
     // It may still be on its way to the disk.
-    journals[journal(of: add.ledgerID)].append(
+    answerAfterSync(.add(add), of: add.ledgerID, to: target)
+  }
+
+  /// Answers once the ledger's journal has synced or refused all that it has been handed.
+  func answerAfterSync(_ request: BookieRequest, of ledgerID: Int64, to target: any ReplyTarget) {
+    journals[journal(of: ledgerID)].append(
       JournalAppend(
         segment: nil, entries: 0, at: environment.now(),
-        completion: .call { [self] _ in submit(.add(add), target, isUrgent: true) }))
+        completion: .call { [self] _ in submit(request, target, isUrgent: true) }))
   }
 
   private func readNow(_ request: BookieRequest, _ target: any ReplyTarget, _ isUrgent: Bool) {

@@ -27,6 +27,11 @@ extension BookieStorage {
   func answer(_ request: BookieRequest, _ disk: DiskUse) -> BookieResponse? {
     switch request {
     case .read(let read):
+      if read.flags.contains(.durable),
+        state.withLockedValue({ $0.cache.isRefusedRepeat(ledgerID: read.ledgerID, entryID: read.entryID) })
+      {
+        return request.failure(.ioError)
+      }
       let start = environment.now()
       guard let result = entry(read.ledgerID, read.entryID, disk) else { return nil }
       var bytes: Int64 = 0

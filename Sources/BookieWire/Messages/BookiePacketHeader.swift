@@ -26,6 +26,9 @@ public struct BookieRequestFlags: OptionSet, Hashable, Sendable {
   public static let recoveryAdd = BookieRequestFlags(rawValue: 0x0002)
   /// The request goes before ordinary ones.
   public static let highPriority = BookieRequestFlags(rawValue: 0x0004)
+  /// A read of one numbered entry finds only a copy that survives a crash, and waits for the journal if it must (Meridian's
+  /// extension, for repair). A bookie that does not know it answers at once.
+  package static let durable: BookieRequestFlags = BookieRequestFlags(rawValue: 0x4000)
   /// An 8-byte request id follows the packet header (Meridian's extension; see `BookieAuthMessage.requestIDs`).
   public static let requestID = BookieRequestFlags(rawValue: 0x8000)
 

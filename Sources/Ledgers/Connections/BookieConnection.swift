@@ -112,7 +112,7 @@ final class BookieConnection: @unchecked Sendable {
   /// Reads an entry, or the last one (`ReadRequest.lastEntry`); fences first if a key is given.
   /// The code is nil if the bookie did not answer.
   func read(
-    ledgerID: LedgerID, entryID: EntryID, fencingKey: LedgerMasterKey? = nil,
+    ledgerID: LedgerID, entryID: EntryID, fencingKey: LedgerMasterKey? = nil, flags: BookieRequestFlags = [],
     completion: @escaping (BookieReturnCode?, ByteBuffer?) -> Void
   ) {
     eventLoop.assertInEventLoop()
@@ -120,7 +120,7 @@ final class BookieConnection: @unchecked Sendable {
     outbox.append(
       .read(
         ReadRequest(
-          requestID: id, flags: fencingKey == nil ? [] : [.fencing, .highPriority], ledgerID: ledgerID,
+          requestID: id, flags: fencingKey == nil ? flags : flags.union([.fencing, .highPriority]), ledgerID: ledgerID,
           entryID: entryID, masterKey: fencingKey)))
     scheduleFlush()
   }

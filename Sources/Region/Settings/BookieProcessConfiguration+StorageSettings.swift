@@ -164,7 +164,7 @@ extension BookieProcessConfiguration {
         + "includes the first and last entries."),
     .milliseconds(
       "rwRereplicateBackoffMs", \.autoRecovery.rwRereplicateBackoff,
-      "Initial backoff, in milliseconds, before a failed ledger repair is retried; it doubles after each failure."),
+      "Initial backoff, in milliseconds, before a failed ledger repair is retried; each failure at most doubles it."),
     .integer(
       "rereplicationEntryBatchSize", \.autoRecovery.rereplicationEntryBatchSize, 1...100_000,
       "Number of entries copied per batch during re-replication."),

@@ -150,6 +150,40 @@ struct DiskTests {
     #expect((0...2).allSatisfy { rig.has(1, $0) })
   }
 
+  @Test(
+    "A durable read finds an entry only after its sync, and not if the journal refuses it", arguments: [false, true])
+  func durableRead(isFull: Bool) throws {
+    let rig = try StorageRig { $0.journalDirectories = ["/j1"] }
+    #expect(rig.addNow(1, 0) == .ok)
+    rig.checkpoint()
+    if isFull { rig.disk.fault = { action, path in action == "Writing" && path.hasPrefix("/j1") ? 28 : nil } }
+    rig.add(1, 1, to: Answers())
+    let (ordinary, durable) = (Answers(), Answers())
+    rig.storage?.read(.read(ReadRequest(requestID: 1, ledgerID: 1, entryID: 1)), from: ordinary)
+    rig.storage?.read(.read(ReadRequest(requestID: 2, flags: .durable, ledgerID: 1, entryID: 1)), from: durable)
+    #expect(ordinary.reads.map(\.code) == [.ok] && durable.reads.isEmpty)
+    rig.pass(.milliseconds(10))
+    #expect(durable.reads.map(\.code) == [isFull ? .noEntry : .ok])
+    #expect(rig.read(1, 0, flags: .durable)?.code == .ok && rig.read(1, 2, flags: .durable)?.code == .noEntry)
+  }
+
+  @Test("A refused repair of a gap is not durable until it is repeated or flushed", arguments: [false, true])
+  func refusedRepair(isFlushed: Bool) throws {
+    let rig = try StorageRig { $0.journalDirectories = ["/j1"] }
+    #expect(rig.addNow(1, 0) == .ok && rig.addNow(1, 2) == .ok)
+    rig.disk.fault = { action, path in action == "Writing" && path.hasPrefix("/j1") ? 28 : nil }
+    #expect(rig.addNow(1, 1, flags: .recoveryAdd) == .ioError)
+    #expect(rig.read(1, 1, flags: .durable)?.code == .ioError)
+    #expect(rig.read(1, 2, flags: .durable)?.code == .ok)
+    rig.disk.fault = nil
+    rig.storage?.checkDisks()
+    if isFlushed { rig.checkpoint() } else { #expect(rig.addNow(1, 1, flags: .recoveryAdd) == .ok) }
+    #expect(rig.read(1, 1, flags: .durable)?.code == .ok)
+    var random = SeededRandom(1)
+    try rig.crash(&random)
+    #expect((0...2).allSatisfy { rig.has(1, $0) })
+  }
+
   @Test("What waits for a journal's disk is bounded: further adds wait, and are let in when it has synced")
   func journalBound() throws {
     let rig = try StorageRig {

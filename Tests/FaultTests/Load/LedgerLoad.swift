@@ -219,6 +219,16 @@ final class LedgerLoad: Sendable {
     try await CopyComparison(client: rival, loop: group.next(), book: book).run(id)
   }
 
+  /// What auto-recovery knows of the ledger, for people.
+  func describeMark(_ id: Int64) async -> String {
+    do {
+      let mark = try await LedgerOperator(client: rival).underReplicated().first { $0.ledgerID == id }
+      return mark.map { "\($0)" } ?? "ledger \(id) has no repair mark"
+    } catch {
+      return "the repair mark of ledger \(id) cannot be read: \(error)"
+    }
+  }
+
   /// Whether every ledger's metadata can be read and names no bookies but these.
   func ledgersName(only bookies: Set<String>) async -> Bool {
     var after: LedgerID?

@@ -145,7 +145,7 @@ final class SimulatedRepair {
       }
     }
     guard onlyMissing else { return fetchAndWrite() }
-    read(entry, from: target) { answer in
+    read(entry, from: target, flags: .durable) { answer in
       switch answer {
       case .good: goOn()
       case .bad: fetchAndWrite()
@@ -167,8 +167,10 @@ final class SimulatedRepair {
     }
   }
 
-  private func read(_ entry: EntryID, from bookie: String, _ answer: @escaping (Copy) -> Void) {
-    let request = ReadRequest(requestID: 1, ledgerID: mark.ledgerID, entryID: entry)
+  private func read(
+    _ entry: EntryID, from bookie: String, flags: BookieRequestFlags = [], _ answer: @escaping (Copy) -> Void
+  ) {
+    let request = ReadRequest(requestID: 1, flags: flags, ledgerID: mark.ledgerID, entryID: entry)
     once(bookie, .read(request)) { [self] response in
       guard case .read(let read)? = response else { return answer(.silent) }
       guard read.code == .ok, let bytes = read.entry,

@@ -103,7 +103,7 @@ struct LedgerVerifier {
     for (slot, bookie) in fragment.ensemble.enumerated() where !silent.contains(bookie) {
       let held = entries.filter { fragment.striping.contains(slot, for: $0) }
       guard !held.isEmpty else { continue }
-      let copies = try await access.read(held, from: bookie)
+      let copies = try await access.read(held, from: bookie, flags: .durable)
       // One that says nothing at all is not asked again.
       if copies.allSatisfy({ $0 == .unreachable }) {
         silent.insert(bookie)

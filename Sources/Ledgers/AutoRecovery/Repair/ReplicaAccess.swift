@@ -21,13 +21,13 @@ struct ReplicaAccess: Sendable {
   let bookies: LoopBookies
 
   /// The copies of `entries` on `bookie`, in their order.
-  func read(_ entries: [EntryID], from bookie: String) async throws -> [Copy] {
+  func read(_ entries: [EntryID], from bookie: String, flags: BookieRequestFlags = []) async throws -> [Copy] {
     let codec = LedgerEntryCodec(digest: metadata.digest, password: metadata.password)
     return try await bookies.eventLoop.flatSubmit { () -> EventLoopFuture<[Copy]> in
       let connection = bookies.connection(to: bookie)
       let futures = entries.map { entry -> EventLoopFuture<Copy> in
         let promise = bookies.eventLoop.makePromise(of: Copy.self)
-        connection.read(ledgerID: id, entryID: entry) { code, bytes in
+        connection.read(ledgerID: id, entryID: entry, flags: flags) { code, bytes in
           promise.succeed(Self.judge(code, bytes, codec, id, entry))
         }
         return promise.futureResult

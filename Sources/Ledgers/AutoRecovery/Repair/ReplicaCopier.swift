@@ -29,7 +29,7 @@ struct ReplicaCopier {
   /// Copies `entries` to `target`.
   /// - Parameters:
   ///   - sources: the bookies to ask for an entry, best first; `target` among them is passed over.
-  ///   - onlyMissing: look at the target's copy first, and leave it alone if it is good.
+  ///   - onlyMissing: look at the target's copy first, and leave it alone if it is good and durable.
   ///   - progress: called after each chunk with its last entry; throwing ends the copying.
   func copy(
     _ entries: some Sequence<EntryID>, to target: String, onlyMissing: Bool, sources: (EntryID) -> [String],
@@ -50,7 +50,7 @@ struct ReplicaCopier {
       var wanted = chunk
       var readBytes = 0
       if onlyMissing {
-        let present = try await access.read(chunk, from: target)
+        let present = try await access.read(chunk, from: target, flags: .durable)
         guard !present.contains(.unreachable) else { throw LedgerError.dataUnavailable("\(target) is not responding.") }
         wanted = []
         for (entry, copy) in zip(chunk, present) {

@@ -42,6 +42,8 @@ struct ReplicationWorker {
       } catch {
         if Task.isCancelled { break }
         logger.warning("ledger repair was interrupted; retrying", metadata: ["error": "\(error)"])
+        // A lock may be left behind, and would last as long as its lease is renewed.
+        await lease.take()?.release()
       }
     }
     await lease?.release()
@@ -55,14 +57,8 @@ struct ReplicationWorker {
   private func work(on id: LedgerID, _ lease: MetadataLease) async throws {
     let lock = UnderReplicationStore.locks + "\(id)"
     guard let version = try await marks.acquire(lock, holder: name, lease: lease) else { return }
-    do {
-      // It may have been repaired between the listing and the lock.
-      if let mark = try await marks.read(id) { try await repair(mark.ledger, lease) }
-    } catch {
-      // The lock ends with its lease at the latest.
-      try? await marks.release(lock, version)
-      throw error
-    }
+    // It may have been repaired between the listing and the lock.
+    if let mark = try await marks.read(id) { try await repair(mark.ledger, lease) }
     try await marks.release(lock, version)
   }
 
@@ -109,7 +105,9 @@ struct ReplicationWorker {
       next.attempts += 1
       next.problem = problem
       next.unrecoverableEntries = unrecoverable
-      next.nextAttemptMs = UnderReplicationStore.nowMs() + pause(after: next.attempts)
+      // Each new finding brings an attempt forward, so an outage of seconds can count many: the mark's age bounds the pause.
+      let now: Int64 = UnderReplicationStore.nowMs()
+      next.nextAttemptMs = now + min(pause(after: next.attempts), pause(after: 1) + max(0, now - next.sinceMs))
       if try await marks.write(next, over: present.version) != nil { return }
       try Task.checkCancellation()
     }
