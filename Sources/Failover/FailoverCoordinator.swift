@@ -76,10 +76,11 @@ package struct FailoverCoordinator: Sendable {
   /// Makes `target` the active region. If it is already, cancels any failover away from it.
   package func run(to target: String, _ options: Options = Options()) async throws -> Outcome {
     var survey: FailoverSurvey = await survey()
-    if options.isForced, options.overrules, survey.electedRegion != nil {
-      try survey.check(to: target, isForced: true)
-      if let refusal = try await driver.give(AutoFailoverOrder(.overrule), to: target).refusal {
-        throw FailoverError(.refused, "region \(target) cannot turn elections off: \(refusal)")
+    if options.isForced, options.overrules, survey.electedRegion != nil, let auto = survey.auto {
+      // A restored region can have a vote that the target has deleted.
+      let voter: String = try survey.check(to: target, isForced: true).auto == nil ? auto.voter : target
+      if let refusal = try await driver.give(AutoFailoverOrder(.overrule), to: voter).refusal {
+        throw FailoverError(.refused, "region \(voter) cannot turn elections off: \(refusal)")
       }
       survey = await self.survey()
     }

@@ -8,11 +8,13 @@ import Testing
   /// Set `MERIDIAN_ELECTION_SEEDS` for a longer search.
   static let seeds = UInt64(ProcessInfo.processInfo.environment["MERIDIAN_ELECTION_SEEDS"] ?? "") ?? 24
   static let first = UInt64(ProcessInfo.processInfo.environment["MERIDIAN_SEED"] ?? "") ?? 0
+  /// The holder and a standby ask for each other's votes at the same moment.
+  static let crossedRequests: UInt64 = 276_563_551_675
   static let links = ["ab", "ac", "ba", "bc", "ca", "cb"]
 
   @Test(arguments: Shape.allCases) func oneRegionServesAndNothingIsLost(shape: Shape) {
     var moves = 0
-    for seed in Self.first..<Self.first + Self.seeds {
+    for seed in Array(Self.first..<Self.first + Self.seeds) + [Self.crossedRequests] {
       let world = World(shape, seed: seed, namespaces: 2) { $0.continuesAlone = seed % 4 != 3 }
       (world.duplicates, world.clocksHaveStopped) = (true, seed % 3 == 2)
       drift(world)

@@ -67,7 +67,7 @@ struct Candidate<Home: ElectedHome>: Sendable {
       return false
     }
     let rank: Int = cause == .silence ? voter.mandate.eligibleStandbys.firstIndex(of: site.name) ?? 0 : 0
-    return site.hasReached(voter.freeTime(for: site.name, site) + Milliseconds(rank) * ElectionTiming.stagger)
+    return site.hasReached(voter.candidacyTime(site) + Milliseconds(rank) * ElectionTiming.stagger)
   }
 
   private func obstacle(

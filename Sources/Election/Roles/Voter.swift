@@ -40,6 +40,16 @@ struct Voter<Home: ElectedHome>: Sendable {
     return candidate == mandate.holder && mandate.successor == nil ? excluded : max(excluded, promiseEnd(site))
   }
 
+  /// From when this voter may stand itself. After a vote for the holder, it lets the holder try again first: two candidates
+  /// whose requests have crossed would otherwise become free together, and keep voting for each other.
+  func candidacyTime(_ site: Site<Home>) -> BootTime {
+    let free: BootTime = freeTime(for: site.name, site)
+    guard let favourite, favourite.region == mandate.holder, mandate.holder != site.name,
+      mandate.successor?.region != site.name
+    else { return free }
+    return max(free, favourite.until + ElectionTiming.stagger)
+  }
+
   mutating func keepPromise(until end: BootTime) { ownPromiseEnd = max(ownPromiseEnd, end) }
 
   /// Takes a mandate if it is newer.
