@@ -5,6 +5,8 @@ import json
 import shutil
 
 import pulsar
+import pytest
+import requests
 import transaction_frames as frames
 from meridian import eventually
 from object_stores import EAGER, OffloadingRegion, wait_for_rollover
@@ -15,8 +17,8 @@ def cli(region, *arguments, code=0):
     return run(*arguments, "--admin-url", region.admin_url, code=code)
 
 
-def back_up(region):
-    region.stop()
+def back_up(region, is_open=False):
+    region.kill() if is_open else region.stop()
     shutil.copytree(region.directory / "data/metadata", region.directory / "older")
     region.start()
 
@@ -31,6 +33,44 @@ def restore(region):
 def collect(region):
     """The bookie removes the entries of deleted ledgers."""
     cli(region, "bookie", "gc", "--all")
+
+
+def fragment(region, ledger, *slots):
+    """Returns a function after which, once `ledger` is deleted, only the bookies at `slots` of its ensemble have it."""
+    ensemble = json.loads(cli(region, "ledgers", "show", str(ledger), "--json"))["segments"][0]["ensemble"]
+
+    def collect_elsewhere():
+        eventually(lambda: str(ledger) not in cli(region, "ledgers", "list", "--json"), what="the ledger is deleted")
+        for bookie in set(ensemble) - {ensemble[slot] for slot in slots}:
+            cli(region, "bookie", "gc", "--bookie", bookie)
+
+    return collect_elsewhere
+
+
+def ledgers_of(region, topic):
+    return [one["ledgerId"] for one in region.admin("GET", f"persistent/{topic}/internalStats")["ledgers"]]
+
+
+def offload(region, topic):
+    """Offloads all ledgers but the last. A request leaves out a full ledger that is still being closed."""
+
+    def is_offloaded():
+        region.admin("PUT", f"persistent/{topic}/offload", {"ledgerId": 2**62, "entryId": 0}, ok=(204, 409))
+        ledgers = region.admin("GET", f"persistent/{topic}/internalStats")["ledgers"]
+        return all(one.get("bookkeeperDeleted") for one in ledgers[:-1])
+
+    eventually(is_offloaded, within=60, every=0.5)
+
+
+@contextlib.contextmanager
+def tiered_topic(directory):
+    (directory / "store").mkdir()
+    with OffloadingRegion(directory, **EAGER) as region:
+        region.start()
+        policy = ["--driver=filesystem", f"--directory={directory / 'store'}"]
+        cli(region, "namespaces", "set-offload-policies", "public/default", *policy)
+        region.admin("PUT", "persistent/public/default/orders/subscription/s")
+        yield region, "public/default/orders"
 
 
 def publish(region, topic, prefix, count):
@@ -83,8 +123,7 @@ def test_consumers_continue_after_trimming_and_offloading(tmp_path):
         eventually(is_trimmed, every=0.5)
         unread = publish(region, trimmed, "c", 2)
         expected += publish(region, offloaded, "b", 22)
-        region.admin("PUT", f"persistent/{offloaded}/offload", {"ledgerId": 2**62, "entryId": 0})
-        eventually(lambda: sum(one.get("bookkeeperDeleted", False) for one in ledgers(offloaded)) >= 3, within=60)
+        offload(region, offloaded)
         collect(region)
         restore(region)
 
@@ -97,7 +136,115 @@ def test_consumers_continue_after_trimming_and_offloading(tmp_path):
         assert consume(region, offloaded, b"d0") == expected
 
 
-def test_a_coordinator_starts_without_a_ledger_that_was_deleted(tmp_path):
+@pytest.mark.parametrize("slot", [0, 2], ids=["with its ends", "without its first entry"])
+def test_the_offloaded_copy_replaces_a_fragment_on_the_bookies(tmp_path, slot):
+    with tiered_topic(tmp_path) as (region, topic):
+        expected = publish(region, topic, "a", 10)
+        back_up(region)
+        expected += publish(region, topic, "b", 12)
+        listed, orphaned = ledgers_of(region, topic)[:2]
+        collect_elsewhere = fragment(region, orphaned, slot)
+        offload(region, topic)
+        collect_elsewhere()
+        restore(region)
+
+        outcome = json.loads(cli(region, "ledgers", "adopt", topic, "--json"))
+        assert (outcome["offloadedLedgers"], outcome["warnings"]) == ([listed], [])
+        assert [one["entries"] for one in outcome["ledgers"]] == [10, 2]
+        expected += publish(region, topic, "c", 1)
+        assert consume(region, topic, b"c0") == expected
+        assert str(orphaned) not in cli(region, "ledgers", "orphaned", "--json")
+
+
+@contextlib.contextmanager
+def unreadable_objects(directory):
+    objects = {path: path.read_bytes() for path in (directory / "store").rglob("*.ledger")}
+    for path, content in objects.items():
+        path.write_bytes(content[:20])
+    yield
+    for path, content in objects.items():
+        path.write_bytes(content)
+
+
+@pytest.mark.parametrize("before_adoption", ["idle", "used", "offloaded again"])
+def test_the_offloaded_copy_restores_the_end_of_a_ledger_that_was_open(tmp_path, before_adoption):
+    with tiered_topic(tmp_path) as (region, topic):
+        expected = publish(region, topic, "a", 2)
+        back_up(region, is_open=True)
+        # Every entry keeps a replica, but the third bookie denies the last one.
+        collect_elsewhere = fragment(region, ledgers_of(region, topic)[0], 0, 1)
+        expected += publish(region, topic, "b", 1)
+        offload(region, topic)
+        collect_elsewhere()
+        restore(region)
+        if before_adoption != "idle":
+            assert consume(region, topic, publish(region, topic, "early", 1)[0]) == [b"a0", b"early0"]
+            expected.append(b"early0")
+        with unreadable_objects(tmp_path):
+            assert "may lack the end" in cli(region, "ledgers", "adopt", topic, code=1)
+        if before_adoption == "offloaded again":
+            offload(region, topic)
+
+        cli(region, "ledgers", "adopt", topic)
+        expected += publish(region, topic, "c", 1)
+        assert consume(region, topic, b"c0") == expected
+
+
+def test_a_fragment_is_not_adopted_while_its_copy_is_unreadable(tmp_path):
+    with tiered_topic(tmp_path) as (region, topic):
+        back_up(region)
+        expected = publish(region, topic, "a", 3)
+        # That bookie has the first two entries, which look like a whole ledger.
+        collect_elsewhere = fragment(region, ledgers_of(region, topic)[0], 1)
+        cli(region, "topics", "unload", topic)
+        expected += publish(region, topic, "b", 1)
+        offload(region, topic)
+        collect_elsewhere()
+        restore(region)
+
+        with unreadable_objects(tmp_path):
+            assert "may lack the end" in cli(region, "ledgers", "adopt", topic, code=1)
+        cli(region, "ledgers", "adopt", topic)
+        assert consume(region, topic, b"b0") == expected
+
+
+def test_a_fragment_without_a_copy_is_left_out_with_consent(tmp_path):
+    with tiered_topic(tmp_path) as (region, topic):
+        back_up(region)
+        published = publish(region, topic, "a", 12)
+        ledger = ledgers_of(region, topic)[0]
+        collect_elsewhere = fragment(region, ledger, 0)
+        offload(region, topic)
+        collect_elsewhere()
+        restore(region)
+        shutil.rmtree(tmp_path / "store")
+        (tmp_path / "store").mkdir()
+
+        assert "add --allow-loss" in cli(region, "ledgers", "adopt", topic, code=1)
+        assert f"only a part of ledger {ledger}" in cli(region, "ledgers", "adopt", topic, "--allow-loss")
+        assert consume(region, topic, b"a11") == published[10:]
+
+
+def test_adoption_reports_a_fragment_whose_topic_is_unknown(tmp_path):
+    with tiered_topic(tmp_path) as (region, topic):
+        back_up(region)
+        publish(region, topic, "a", 12)
+        ledger = ledgers_of(region, topic)[0]
+        collect_elsewhere = fragment(region, ledger, 2)
+        offload(region, topic)
+        collect_elsewhere()
+        restore(region)
+        shutil.rmtree(tmp_path / "store")
+        (tmp_path / "store").mkdir()
+
+        assert f"first entries are unreadable: {ledger}." in cli(region, "ledgers", "adopt", topic)
+        assert "No bookie has its first entry" in cli(region, "ledgers", "orphaned", "--wide")
+        details = requests.get(f"{region.admin_url}/api/v1/autorecovery/details", timeout=30).json()
+        assert details["orphanedLedgers"] == 1
+
+
+@pytest.mark.parametrize("is_fragment", [False, True])
+def test_a_coordinator_starts_without_a_ledger_that_was_deleted(tmp_path, is_fragment):
     topic = "persistent://public/default/output"
     with OffloadingRegion(tmp_path, transactionCoordinatorEnabled=True) as region:
 
@@ -113,9 +260,10 @@ def test_a_coordinator_starts_without_a_ledger_that_was_deleted(tmp_path):
         listed = json.loads(cli(region, "ledgers", "list", "--state=CLOSED", "--json"))
         logs = [one["ledgerID"] for one in listed if "transaction-coordinator~1" in json.dumps(one)]
         assert logs
+        collect_elsewhere = fragment(region, logs[0], 2)
         for ledger in map(str, logs):
             cli(region, "ledgers", "delete", ledger, "--confirm", ledger)
-        collect(region)
+        collect_elsewhere() if is_fragment else collect(region)
         restore(region)
         assert commit(b"after") == [b"before", b"after"]
 

@@ -72,13 +72,18 @@ struct AdoptionTests {
     #expect(try await TopicLog.ledgers(of: name, in: metadata)?.log == [7])
   }
 
-  @Test("keep their copies in tiered storage when a restored log trims past them")
+  @Test("keep their copies in tiered storage when a restored log trims past them, or offloads them again")
   func copiesAfterARestore() async throws {
     let record = TopicRecord.with { $0.trimmedThrough = PositionRecord(Position(ledgerID: 6, entryID: 0)) }
     try await metadata.put("/topics/" + name, try record.encoded())
+    var ledger = TopicLog.AdoptedLedger(ledgerID: 7, entries: 1, size: 1, createdAtMs: 1)
+    ledger.copy = ArchivedLedger(topic: name, ledgerID: 7, entries: 1, size: 1, token: 2, store: "test")
+    try await TopicLog.adopt([ledger], into: name, keptBy: "adopted", in: metadata)
     for expected: OffloadedCopies.State in [.obsolete, .unknown] {
       let copies: OffloadedCopies? = try await OffloadedCopies.read(of: name, in: metadata)
       #expect(copies?.state(ledgerID: 5, token: 1, writtenMs: 1) == expected)
+      #expect(copies?.state(ledgerID: 7, token: 1, writtenMs: 1) == expected)
+      #expect(copies?.state(ledgerID: 7, token: 2, writtenMs: 1) == .verified)
       try await RestoreMark.renew(in: metadata)
     }
   }

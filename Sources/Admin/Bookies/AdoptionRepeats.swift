@@ -23,7 +23,11 @@ struct AdoptionRepeats: Sendable {
     try await TopicLog.ledgers(of: topic.storagePath, in: operations.metadata)?.log ?? []
   }
 
-  private var replacement: String { "meridian replication refill \(topic.partitionedTopic) --region REGION --replace" }
+  private var replacement: String { Self.replacement(of: topic) }
+
+  private static func replacement(of topic: TopicName) -> String {
+    "meridian replication refill \(topic.partitionedTopic) --region REGION --replace"
+  }
 
   /// A topic that was replaced or restored since the metadata's backup has the same messages again, and its indices restart.
   func requireOneCopy(_ parts: [Part], in listed: [LedgerID]) async throws {
@@ -66,12 +70,20 @@ struct AdoptionRepeats: Sendable {
     return header.brokerEntryMetadata?.index.map { $0 &- Int64((count ?? 1) - 1) }
   }
 
+  static func warnings(ofRepeated count: Int64, in topic: TopicName) -> [String] {
+    guard count > 0 else { return [] }
+    return [
+      "other regions have already resent \(count) of these entries, which are then stored twice: run `\(replacement(of: topic))`"
+    ]
+  }
+
   /// The topic serves until the ledgers are attached, so a region can resend their entries after they were compared.
   func lateRepetition(of parts: [Part], since listed: [LedgerID]) async -> String? {
     do {
       let others: Set<LedgerID> = Set(try await listedLedgers()).subtracting(parts.map(\.id))
       guard !others.isSubset(of: listed),
-        try await withoutRepetition(parts, in: others.sorted()).map(\.last) != parts.map(\.last)
+        try await withoutRepetition(parts, in: others.sorted()).map({ $0.last - $0.repeated })
+          != parts.map({ $0.last - $0.repeated })
       else { return nil }
       return
         "another region has resent some of these messages meanwhile, so they are stored twice: run `\(replacement)`"
@@ -85,6 +97,7 @@ struct AdoptionRepeats: Sendable {
   func withoutRepetition(_ parts: [Part], in listed: [LedgerID]) async throws -> [Part] {
     let order = Set(listed + parts.map(\.id)).sorted()
     var kept: [Part] = []
+    var resent: ResentEntries = ResentEntries(in: listed, fences: !isDryRun, operations, offloaded: offloaded)
     for var part in parts where part.last >= 0 {
       if let orphan = part.found.orphan, let next = order.first(where: { $0 > part.id }),
         let front = try await front(of: next, parts), let end = try await repeated(front, in: orphan, part.last)
@@ -92,13 +105,18 @@ struct AdoptionRepeats: Sendable {
         part.last = end - 1
         part.length = try await length(of: orphan, through: end - 1)
       }
-      if let orphan = part.found.orphan, part.last >= 0,
-        try await header(part.last, orphan)?.brokerEntryMetadata?.origin != nil
-      {
-        let resent = try await ResentEntries(
-          in: listed.filter { $0 > part.id }, fences: !isDryRun, operations, offloaded: offloaded)
-        part.last = try await resent.lastNeeded(of: orphan, through: part.last)
-        part.length = try await length(of: orphan, through: part.last)
+      if part.last >= 0, part.found.orphan != nil || part.found.copy != nil {
+        let (lastNeeded, resentBefore): (EntryID, Int64) = try await resent.compare(0..<part.last + 1, of: part.id) {
+          try await read($0, of: part.found)
+        }
+        // A ledger on the bookies can lose only its end, and a copy in tiered storage nothing.
+        if let orphan = part.found.orphan {
+          part.last = lastNeeded
+          part.length = try await length(of: orphan, through: lastNeeded)
+        } else if lastNeeded < 0 {
+          part.last = -1
+        }
+        part.repeated = resentBefore + part.last - lastNeeded
       }
       if part.last >= 0 { kept.append(part) }
     }
@@ -118,6 +136,13 @@ struct AdoptionRepeats: Sendable {
     } catch LedgerError.noSuchLedger {
       return try await offloaded(Position(ledgerID: id, entryID: 0)).flatMap { try? EntryHeader.parse($0.payload) }
     }
+  }
+
+  /// - Parameter ids: consecutive entries.
+  private func read(_ ids: [EntryID], of found: OrphanSearch.Found) async throws -> [EntryID: LedgerEntry] {
+    if let orphan: OrphanedLedger = found.orphan { return try await operations.read(ids, of: orphan) }
+    guard let copy: ArchivedLedger = found.copy, let archive: ArchiveSearch = search.archive else { return [:] }
+    return try await archive.read(ids, of: copy)
   }
 
   private func header(_ entry: EntryID, _ orphan: OrphanedLedger) async throws -> EntryHeader? {

@@ -192,7 +192,7 @@ struct AdoptionSurvey: Sendable {
       let owner: Name = Name(found.report.topic.flatMap { try? TopicName($0) }?.storagePath ?? "")
       return Source(
         id: found.report.ledgerId, log: owner == log ? Name("") : owner, place: .orphaned, orphan: found.orphan,
-        isOffloaded: found.report.store != nil, copy: found.copy)
+        isOffloaded: found.report.store != nil, copy: found.copy ?? found.spare)
     }
   }
 
@@ -225,9 +225,7 @@ struct AdoptionSurvey: Sendable {
     guard source.place != .orphaned, let archive,
       let listed: ArchivedLedger = archive.listing.copies.first(where: { $0.ledgerID == source.id })
     else { return source.copy }
-    if !(isNeeded && source.isOffloaded) {
-      guard try await operations.isAbsentFromBookies(source.id) else { return source.copy }
-    }
+    if source.isOffloaded, !isNeeded, try await LedgerRemains(of: source.id, operations) == .whole { return nil }
     return await archive.look(at: listed)?.copy
   }
 

@@ -23,12 +23,23 @@ struct ArchiveSearch: Sendable {
     Array(try await copy.read(from: first, maxEntries: maxEntries, maxBytes: 4 << 20, in: archives).get())
   }
 
+  /// - Parameter ids: consecutive entries.
+  func read(_ ids: [EntryID], of copy: ArchivedLedger) async throws -> [EntryID: LedgerEntry] {
+    var entries: [EntryID: LedgerEntry] = [:]
+    for id in ids where entries[id] == nil {
+      for entry in try await read(copy, from: id, maxEntries: ids.count - entries.count) {
+        entries[entry.entryID] = entry
+      }
+    }
+    return entries
+  }
+
   /// The copies that their topics neither list nor are deleting, one for each ledger.
-  func orphans(except onBookies: Set<LedgerID>, in metadata: any MetadataStore) async throws -> [OrphanSearch.Found] {
+  func orphans(in metadata: any MetadataStore) async throws -> [LedgerID: OrphanSearch.Found] {
     let garbage: OffloadGarbage = OffloadGarbage(metadata: metadata, archives: nil)
     var known: [Name: Set<LedgerID>] = [:]
     var found: [LedgerID: OrphanSearch.Found] = [:]
-    for copy in listing.copies where !onBookies.contains(copy.ledgerID) {
+    for copy in listing.copies {
       let log: Name = Name(copy.topic)
       if known[log] == nil {
         let listed: [LedgerID] = try await TopicLog.ledgers(of: copy.topic, in: metadata)?.log ?? []
@@ -40,7 +51,11 @@ struct ArchiveSearch: Sendable {
       else { continue }
       found[copy.ledgerID] = orphan
     }
-    return Array(found.values)
+    return found
+  }
+
+  static func doubt(of id: LedgerID, _ problem: String) -> String {
+    "The bookies may lack the end of ledger \(id), and its copy in tiered storage is unreadable: \(problem)"
   }
 
   /// Nil if the copy was deleted meanwhile. The result has no `copy` if it is unreadable.

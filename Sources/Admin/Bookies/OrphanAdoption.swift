@@ -40,6 +40,10 @@ struct OrphanAdoption: Sendable {
     var found: OrphanSearch.Found
     var last: EntryID
     var length: Int64
+    /// Whether entries that follow a missing one are left out.
+    var isCutOff: Bool = false
+    /// How many of its entries other regions have resent.
+    var repeated: Int64 = 0
     var id: LedgerID { found.report.ledgerId }
   }
 
@@ -65,13 +69,22 @@ struct OrphanAdoption: Sendable {
     guard try await operations.metadata.get("/admin/namespaces/\(topic.namespace)") != nil else {
       throw AdminFailure(404, "Namespace \(topic.namespace) does not exist: create it first")
     }
-    let all: [OrphanSearch.Found] = try await search.all()
-    let repair: ChainRepair = try await ChainRepair(of: source, search)
+    var all: [OrphanSearch.Found] = try await search.all()
+    var fragments: [LedgerID] = []
+    for (index, found) in all.enumerated() where isMeant(found, source, ids) {
+      all[index] = try await search.completed(found)
+      // Without consent, `settle` refuses them.
+      if allowsLoss, try await search.isFragment(all[index]) { fragments.append(found.report.ledgerId) }
+    }
+    let unnamed: [String] = ids == nil ? Self.warnings(ofUnnamed: all, source) : []
+    let repair: ChainRepair = try await ChainRepair(of: source, search, fences: !isDryRun) {
+      source == topic ? try await offloaded($0) : nil
+    }
     // An object's key and index name its topic, so no other topic can read it.
     let omitted: [OrphanReport] = all.filter {
       $0.report.store != nil && isMeant($0, source, ids) && $0.copy.map { Name($0.topic) } != Name(topic.storagePath)
     }.map(\.report)
-    let omittedIDs: Set<LedgerID> = Set(omitted.map(\.ledgerId))
+    let omittedIDs: Set<LedgerID> = Set(omitted.map(\.ledgerId) + fragments)
     let chosen: [OrphanSearch.Found] = try await chosen(
       among: all.filter { !omittedIDs.contains($0.report.ledgerId) }, source, ids?.subtracting(omittedIDs))
     let partitions: AdoptionPartitions = AdoptionPartitions(among: all, operations.metadata)
@@ -85,7 +98,8 @@ struct OrphanAdoption: Sendable {
     {
       throw AdminFailure(409, "Subscription \(subscription) already exists on \(topic); choose another name")
     }
-    var losses: [String] = repair.refusals
+    var losses: [String] = repair.refusals + chosen.compactMap(\.doubt)
+    losses += fragments.map { "The bookies have only a part of ledger \($0), which is not attached" }
     for report in omitted {
       let reason: String = report.problem ?? "only its own topic can read it"
       losses.append("Ledger \(report.ledgerId) is only in tiered storage, and cannot be attached: \(reason)")
@@ -100,7 +114,7 @@ struct OrphanAdoption: Sendable {
     let reuse: SchemaReuse = try await schemaReuse(in: survey, chosen, of: source)
     if reuse.hasFreeNumbers, !isDryRun { try await RestoreMark.renew(in: operations.metadata) }
     guard !chosen.isEmpty || !survey.correctedTopics.isEmpty || !repair.isEmpty else {
-      let notes: [String] = repair.warnings + reuse.warnings + survey.warnings
+      let notes: [String] = losses + unnamed + repair.warnings + reuse.warnings + survey.warnings
       throw AdminFailure(404, (["No orphaned ledgers found for \(source)"] + notes).joined(separator: "; "))
     }
     if !allowsLoss {
@@ -109,7 +123,15 @@ struct OrphanAdoption: Sendable {
       guard refusals.isEmpty else { throw AdminFailure(409, refusals.joined(separator: ". ")) }
     }
     var parts: [Part] = []
-    for found in chosen { parts.append(try await settle(found)) }
+    for found in chosen {
+      let part: Part = try await settle(found)
+      if part.isCutOff {
+        losses.append(
+          "ledger \(part.id) lacks entry \(part.last + 1), so its later entries are left out: they were never "
+            + "acknowledged, unless the bookies had begun to delete the ledger")
+      }
+      parts.append(part)
+    }
     let listed: [LedgerID] = try await repeats.listedLedgers()
     parts = try await repeats.withoutRepetition(parts, in: listed)
     try await repeats.requireOneCopy(parts, in: listed.filter { source == topic && !repair.dropped.contains($0) })
@@ -122,7 +144,7 @@ struct OrphanAdoption: Sendable {
       throw AdminFailure(
         409, trimmed.joined(separator: ". ") + ". Add --allow-loss to commit them without those entries")
     }
-    losses += trimmed
+    losses += trimmed + AdoptionRepeats.warnings(ofRepeated: parts.reduce(0) { $0 + $1.repeated }, in: topic)
     let order: [String] = try await AdoptionOrder.warnings(attaching: parts.first?.found.report, to: topic, operations)
     if !isDryRun {
       // Checking the ledgers can take long. After this point, a refusal leaves changes behind.
@@ -143,7 +165,18 @@ struct OrphanAdoption: Sendable {
       subscription: subscription, dryRun: isDryRun, correctedTopics: survey.correctedTopics,
       incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description),
       droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID),
-      warnings: losses + repair.warnings + reuse.refusals + reuse.warnings + survey.warnings + order)
+      warnings: losses + unnamed + repair.warnings + reuse.refusals + reuse.warnings + survey.warnings + order)
+  }
+
+  /// Only its first entry names a ledger's topic.
+  private static func warnings(ofUnnamed all: [OrphanSearch.Found], _ source: TopicName) -> [String] {
+    let ids: [String] = all.map(\.report).filter { $0.topic == nil && $0.problem != nil }.map { "\($0.ledgerId)" }
+    guard !ids.isEmpty else { return [] }
+    let more: String = ids.count > 20 ? " and \(ids.count - 20) more" : ""
+    return [
+      "these ledgers may have messages of \(source), but their first entries are unreadable: "
+        + "\(ids.prefix(20).joined(separator: ", "))\(more). Start any bookie that is down, and repeat the command"
+    ]
   }
 
   private func schemaReuse(in survey: AdoptionSurvey, _ chosen: [OrphanSearch.Found], of source: TopicName)
@@ -240,9 +273,11 @@ struct OrphanAdoption: Sendable {
       throw AdminFailure(
         409,
         "No bookie has entry \(last + 1) of ledger \(id), which has entries up to at least \(end.acknowledged): start "
-          + "the bookie that has it, or list the ledgers to adopt explicitly and omit this one")
+          + "the bookie that has it. If the ledger was trimmed or is lost, add --allow-loss to continue without it"
+      )
     }
-    return Part(found: found, last: last, length: try await repeats.length(of: orphan, through: last))
+    return Part(
+      found: found, last: last, length: try await repeats.length(of: orphan, through: last), isCutOff: last < end.last)
   }
 
   // MARK: Giving
@@ -272,5 +307,7 @@ struct OrphanAdoption: Sendable {
     } catch let error as TopicLogError {
       throw AdminFailure(409, "\(error)")
     }
+    // The survey has read these copies to their ends, so the bookies may remove their fragments.
+    try await DeletedLedgers.add(ledgers.compactMap(\.copy?.ledgerID), to: operations.metadata)
   }
 }

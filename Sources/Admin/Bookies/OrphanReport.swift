@@ -21,17 +21,17 @@ struct OrphanReport: Encodable, Sendable {
   var hasMetadata: Bool
   /// Why not all is known.
   var problem: String?
-  /// The place in tiered storage, if no bookie has it.
+  /// The place in tiered storage, if the bookies do not have all of it.
   var store: String?
 
   /// Takes what the first and the last entry tell.
   mutating func describe(first: LedgerEntry?, last: LedgerEntry?) {
     length = last?.cumulativeLength ?? length
-    guard let first else { return }
-    let header = try? EntryHeader.parse(first.payload)
+    guard let sample: LedgerEntry = first ?? last else { return }
+    let header = try? EntryHeader.parse(sample.payload)
     let message = header.flatMap { try? MessageMetadataView($0.metadata) }
     hasMessages = message != nil
-    guard let header, let message else { return }
+    guard first != nil, let header, let message else { return }
     topic = header.brokerEntryMetadata?.topic ?? topic
     producer = message.producerName
     firstMs = header.brokerEntryMetadata?.brokerTimestampMs ?? message.publishTimeMs

@@ -13,8 +13,12 @@ struct OrphanSearch: Sendable {
     var report: OrphanReport
     /// What bookies hold; nil: it has metadata.
     var orphan: OrphanedLedger?
-    /// Set if only tiered storage has it.
+    /// Set if only tiered storage has all of it.
     var copy: ArchivedLedger?
+    /// The copy in tiered storage of a ledger whose first and last entries the bookies have.
+    var spare: ArchivedLedger?
+    /// Set if there is such a copy, but it is unreadable.
+    var doubt: String?
   }
 
   let operations: LedgerOperator
@@ -28,9 +32,40 @@ struct OrphanSearch: Sendable {
     var found: [Found] = []
     for orphan in try await operations.orphanedLedgers() { found.append(try await look(at: orphan)) }
     found += try await unlisted()
-    let onBookies: Set<LedgerID> = Set(found.map(\.report.ledgerId))
-    if let archive { found += try await archive.orphans(except: onBookies, in: operations.metadata) }
-    return found.sorted { $0.report.ledgerId < $1.report.ledgerId }
+    var copies: [LedgerID: Found] = try await archive?.orphans(in: operations.metadata) ?? [:]
+    for (index, report) in found.map(\.report).enumerated() where report.hasMessages != false {
+      guard let stored: Found = copies[report.ledgerId],
+        report.topic == nil || report.topic.map({ Name($0) }) == stored.report.topic.map({ Name($0) })
+      else { continue }
+      copies[report.ledgerId] = nil
+      // Bookies delete an offloaded ledger one by one, so they may have only a fragment.
+      if report.problem != nil || report.entries < stored.report.entries {
+        found[index] = stored
+      } else {
+        (found[index].spare, found[index].report.topic) = (stored.copy, stored.report.topic)
+        found[index].doubt = stored.report.problem.map { ArchiveSearch.doubt(of: report.ledgerId, $0) }
+      }
+    }
+    return (found + copies.values).sorted { $0.report.ledgerId < $1.report.ledgerId }
+  }
+
+  /// The ledger's copy in tiered storage if the bookies lack any of its entries. This reads them all.
+  func completed(_ found: Found) async throws -> Found {
+    guard let archive, let spare: ArchivedLedger = found.spare else { return found }
+    let isWhole: Bool
+    if let orphan: OrphanedLedger = found.orphan {
+      isWhole = try await operations.firstMissingEntry(of: orphan, through: spare.entries - 1) == nil
+    } else {
+      isWhole = try await LedgerRemains(of: spare.ledgerID, operations) == .whole
+    }
+    return isWhole ? found : await archive.look(at: spare) ?? found
+  }
+
+  /// Whether the bookies lack an entry that its writer is known to have had confirmed. This reads them all.
+  func isFragment(_ found: Found) async throws -> Bool {
+    guard let orphan: OrphanedLedger = found.orphan, found.report.problem == nil else { return false }
+    let confirmed: EntryID = try await operations.end(of: orphan, fences: false).acknowledged
+    return try await operations.firstMissingEntry(of: orphan, through: confirmed) != nil
   }
 
   /// A quick lower bound of the ledgers without metadata that may have messages. Every restore leaves cursor ledgers behind.
@@ -53,6 +88,9 @@ struct OrphanSearch: Sendable {
     do {
       let entries = try await operations.read(orphan.lastEntry > 0 ? [0, orphan.lastEntry] : [0], of: orphan)
       report.describe(first: entries[0], last: entries[orphan.lastEntry])
+      if entries[0] == nil, report.hasMessages != false {
+        report.problem = "No bookie has its first entry, which names its topic. The ledger may have been trimmed."
+      }
     } catch let error as LedgerError {
       report.problem = "\(error)"
     }

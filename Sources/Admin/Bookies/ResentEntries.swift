@@ -10,53 +10,77 @@ struct ResentEntries {
 
   private static let batchSize: EntryID = 64
 
+  private let ledgers: [LedgerID]
+  private let fences: Bool
   private let operations: LedgerOperator
-  /// The first entries of the topic's later ledgers. Each origin has continued from there without a hole.
-  private var starts: [OriginStamp] = []
+  private let offloaded: Reader
+  /// The first entry of each origin in the ledgers that were read. The origin has continued from there without a hole.
+  private var starts: [LedgerID: [OriginStamp]] = [:]
 
   /// - Parameters:
+  ///   - ledgers: those that the topic lists.
   ///   - fences: whether to close the ledgers, without which their newest entries cannot be read.
   ///   - offloaded: reads a ledger that has left the bookies.
-  init(in ledgers: some Sequence<LedgerID>, fences: Bool, _ operations: LedgerOperator, offloaded: Reader) async throws
-  {
-    self.operations = operations
-    var room: EntryID = Self.batchSize
-    for id in ledgers where room > 0 {
-      for entry in 0..<room {
-        let payload: ByteBuffer?
-        do {
-          if fences, entry == 0 { _ = try await operations.recover(id) }
-          payload = try await operations.read(id, from: entry, through: entry).first?.payload
-        } catch LedgerError.noSuchEntry {
-          payload = nil
-        } catch LedgerError.noSuchLedger {
-          payload = try await offloaded(Position(ledgerID: id, entryID: entry))?.payload
-        }
-        guard let payload else { break }
-        if let stamp = Self.origin(of: payload) { starts.append(stamp) }
-        room -= 1
+  init(in ledgers: [LedgerID], fences: Bool, _ operations: LedgerOperator, offloaded: @escaping Reader) {
+    (self.ledgers, self.fences, self.operations, self.offloaded) = (ledgers, fences, operations, offloaded)
+  }
+
+  /// Compares a range of a ledger's entries with the topic's later ledgers.
+  /// - Returns: the last entry that was not resent (one before the range if all were), and how many before it were.
+  mutating func compare(
+    _ range: Range<EntryID>, of ledger: LedgerID, _ read: ([EntryID]) async throws -> [EntryID: LedgerEntry]
+  ) async throws -> (lastNeeded: EntryID, resentBefore: Int64) {
+    let later: [LedgerID] = ledgers.filter { $0 > ledger }
+    guard !later.isEmpty else { return (range.upperBound - 1, 0) }
+    var (lastNeeded, resentBefore): (EntryID, Int64) = (range.lowerBound - 1, 0)
+    for start in stride(from: range.lowerBound, to: range.upperBound, by: Int(Self.batchSize)) {
+      let ids: [EntryID] = Array(start..<min(range.upperBound, start + Self.batchSize))
+      let entries: [EntryID: LedgerEntry] = try await read(ids)
+      for id in ids {
+        if let stamp = (entries[id]?.payload).flatMap(Self.origin), try await isResent(stamp, in: later) { continue }
+        resentBefore += id - lastNeeded - 1
+        lastNeeded = id
       }
+    }
+    return (lastNeeded, resentBefore)
+  }
+
+  private mutating func isResent(_ stamp: OriginStamp, in later: [LedgerID]) async throws -> Bool {
+    for id in later {
+      if starts[id] == nil {
+        let found: [OriginStamp] = try await readStarts(of: id)
+        starts[id] = found
+      }
+      guard let start: OriginStamp = starts[id]?.first(where: { Self.haveSameOrigin($0, stamp) }) else { continue }
+      if (start.ledgerID, start.entryID) <= (stamp.ledgerID, stamp.entryID) { return true }
+    }
+    return false
+  }
+
+  /// Reads the whole ledger, because any number of local entries can precede a region's first one.
+  private func readStarts(of id: LedgerID) async throws -> [OriginStamp] {
+    var (found, next): ([OriginStamp], EntryID) = ([], 0)
+    while true {
+      try Task.checkCancellation()
+      var payloads: [ByteBuffer] = []
+      do {
+        if fences, next == 0 { _ = try await operations.recover(id) }
+        payloads = try await operations.read(id, from: next, through: next + 1023).map(\.payload)
+      } catch LedgerError.noSuchEntry {
+        return found
+      } catch LedgerError.noSuchLedger {
+        if let entry = try await offloaded(Position(ledgerID: id, entryID: next)) { payloads = [entry.payload] }
+      }
+      guard !payloads.isEmpty else { return found }
+      for stamp in payloads.compactMap(Self.origin) where !found.contains(where: { Self.haveSameOrigin($0, stamp) }) {
+        found.append(stamp)
+      }
+      next += EntryID(payloads.count)
     }
   }
 
-  /// The last entry that only the orphan has; -1 if there is none. A ledger can lose only its end.
-  func lastNeeded(of orphan: OrphanedLedger, through last: EntryID) async throws -> EntryID {
-    guard !starts.isEmpty else { return last }
-    for end in stride(from: last, through: 0, by: -Int(Self.batchSize)) {
-      let ids: [EntryID] = Array(max(0, end - Self.batchSize + 1)...end)
-      let entries: [EntryID: LedgerEntry] = try await operations.read(ids, of: orphan)
-      if let needed = ids.last(where: { (entries[$0]?.payload).flatMap(Self.origin).map(isResent) != true }) {
-        return needed
-      }
-    }
-    return -1
-  }
-
-  private func isResent(_ stamp: OriginStamp) -> Bool {
-    starts.contains {
-      ($0.region, $0.incarnation) == (stamp.region, stamp.incarnation)
-        && ($0.ledgerID, $0.entryID) <= (stamp.ledgerID, stamp.entryID)
-    }
+  private static func haveSameOrigin(_ one: OriginStamp, _ other: OriginStamp) -> Bool {
+    (one.region, one.incarnation) == (other.region, other.incarnation)
   }
 
   /// Apache Pulsar never sends a confirmed entry again.

@@ -78,7 +78,7 @@ final class CoordinatorJournal: @unchecked Sendable {
   private static func lastTrimmedLedger(of coordinator: Int, loader: TopicLoader) async throws -> Int64? {
     let bookies: LedgerOperator = LedgerOperator(client: loader.ledgers)
     for ledger in try await TopicLog.contents(of: name(of: coordinator), in: loader.metadata).log.reversed() {
-      if ledger.entries > 0, try await bookies.isAbsentFromBookies(ledger.id) { return ledger.id }
+      if ledger.entries > 0, try await LedgerRemains(of: ledger.id, bookies) != .whole { return ledger.id }
     }
     return nil
   }

@@ -80,25 +80,6 @@ extension LedgerOperator {
     return tail
   }
 
-  /// Whether a ledger has metadata, but all its bookies say that they have no entry of it. All other bookies must
-  /// say so too, because restored metadata lacks later repairs. Throws if none has an entry and one cannot tell.
-  package func isAbsentFromBookies(_ id: LedgerID) async throws -> Bool {
-    let own: Set<String>
-    do { own = Set(try await show(id).segments.flatMap(\.ensemble)) } catch LedgerError.noSuchLedger { return false }
-    let (registered, unavailable) = try await allBookies()
-    let running: Set<String> = Set(registered.map(\.id))
-    var doubt: (any Error)?
-    for bookie in own.intersection(running).sorted() + own.symmetricDifference(running).sorted() {
-      let part: OrphanedLedger = OrphanedLedger(ledgerID: id, bookies: [bookie], lastEntry: -1, key: [])
-      do { if try await end(of: part, fences: false).last >= 0 { return false } } catch { doubt = error }
-    }
-    if let doubt { throw doubt }
-    if let down: String = unavailable.first {
-      throw LedgerError.dataUnavailable("\(down) is down, and may have ledger \(id). Start or decommission it.")
-    }
-    return true
-  }
-
   /// Removes a ledger's metadata without marking it as deleted, so a bookie that still has it keeps it as an orphan.
   package func forget(_ id: LedgerID) async throws { try await client.store.delete(id) }
 

@@ -125,7 +125,11 @@ extension TopicLog {
     _ name: String, dropping dropped: [Int64], moving moved: [ArchivedLedger], in metadata: any MetadataStore
   ) async throws {
     let nowMs: Int64 = WallClock.nowMs()
-    try await insert([], name, metadata, nowMs) { record in
+    // A takeover may have closed a partly deleted ledger early. Adopting it moves back the cursors that have passed its missing end.
+    let closed: [AdoptedLedger] = try await contents(of: name, in: metadata).log.filter { ledger in
+      ledger.entries > 0 && moved.contains { $0.ledgerID == ledger.id && $0.entries > ledger.entries }
+    }.map { AdoptedLedger(ledgerID: $0.id, entries: $0.entries, size: 0, createdAtMs: nowMs) }
+    try await insert(closed, name, metadata, nowMs) { record in
       for copy in moved { record.move(to: copy, nowMs: nowMs) }
       record.drop(Set(dropped))
     }

@@ -367,6 +367,85 @@ struct OrphanRoutesTests {
     }
   }
 
+  /// Tiered storage with one copy, which it serves from memory.
+  private struct OneCopy: LedgerArchives, LedgerArchive {
+    let store = "test"
+    let copy: ArchivedLedger
+    let entries: LedgerEntries
+
+    func destination(of topic: String) -> any LedgerArchive { self }
+    func archive(holding ledger: ArchivedLedger) -> any LedgerArchive { self }
+    func upload(_ ledger: ArchivedLedger, from source: @escaping @Sendable (Int64) async throws -> LedgerEntries) {}
+    func delete(_ ledger: ArchivedLedger) {}
+
+    func list() -> ArchiveListing {
+      var listing = ArchiveListing()
+      listing.copies = [copy]
+      return listing
+    }
+
+    func read(_ ledger: ArchivedLedger, from first: Int64, maxEntries: Int, maxBytes: Int) -> LedgerEntries {
+      entries.part(Int(first)..<min(entries.count, Int(first) + maxEntries))
+    }
+  }
+
+  @Test("warn of resent entries that they cannot lose", arguments: [false, true])
+  func resentAndKept(isCopy: Bool) async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      let entries = try ["eu", "eu", nil, "eu"].enumerated().map {
+        try Self.entry(Int64($0), names: Self.topic, from: $1)
+      }
+      let ledger = try await Self.lost(entries, api)
+      try await Self.listOffloaded(ledger + 1, api)
+      #expect(try await Self.orphans(api).map(\.ledgerId) == [ledger])
+      var search = OrphanSearch(operations: LedgerOperator(client: api.ledgers))
+      if isCopy {
+        let orphan = try #require(try await search.operations.orphanedLedgers().first)
+        try await search.operations.adopt(orphan, through: 3, length: 1, createdMs: 1, owner: Self.log)
+        let stored = try await search.operations.read(ledger, from: 0, through: 3)
+        try await api.ledgers.deleteLedger(ledger)
+        let copy = ArchivedLedger(topic: Self.log, ledgerID: ledger, entries: 4, size: 1, token: 1, store: "test")
+        search.archive = try await ArchiveSearch(OneCopy(copy: copy, entries: stored))
+      }
+      let (local, resent) = try (Self.entry(9), Self.restamped(entries[1]))
+      let outcome = try await OrphanAdoption(
+        search: search, topic: TopicName(Self.topic), subscription: "adopted", isDryRun: false, allowsLoss: false,
+        offloaded: {
+          $0.entryID > 100
+            ? nil : LogEntry(position: $0, payload: $0.entryID == 100 ? resent : local, cumulativeLength: 0)
+        }
+      ).run(of: TopicName(Self.topic), only: nil)
+      #expect(outcome.ledgers.map(\.entries) == [isCopy ? 4 : 3])
+      #expect(outcome.warnings.count == 1 && outcome.warnings[0].contains("resent \(isCopy ? 2 : 1) of these"))
+    }
+  }
+
+  @Test("regain their end from a longer copy, unless other regions have resent all of it", arguments: [1, 2, 3])
+  func cutAndResent(firstResent: Int64) async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      let entries = try (0..<3).map { try Self.entry($0, names: Self.topic, from: "eu") }
+      let ledger = try await Self.lost(entries, api)
+      #expect(try await Self.orphans(api).map(\.ledgerId) == [ledger])
+      var search = OrphanSearch(operations: LedgerOperator(client: api.ledgers))
+      let orphan = try #require(try await search.operations.orphanedLedgers().first)
+      try await search.operations.adopt(orphan, through: 2, length: 1, createdMs: 1, owner: Self.log)
+      let copy = ArchivedLedger(topic: Self.log, ledgerID: ledger, entries: 3, size: 1, token: 1, store: "test")
+      let stored = try await search.operations.read(ledger, from: 0, through: 2)
+      search.archive = try await ArchiveSearch(OneCopy(copy: copy, entries: stored))
+      let listed = [ledger, ledger + 1].map {
+        TopicLog.AdoptedLedger(ledgerID: $0, entries: 1, size: 1, createdAtMs: 1)
+      }
+      try await TopicLog.adopt(listed, into: Self.log, keptBy: "work", in: api.metadata)
+
+      let next = try Self.entry(firstResent, from: "eu")
+      let repair = try await ChainRepair(of: TopicName(Self.topic), search, fences: true) {
+        $0.entryID == 0 ? LogEntry(position: $0, payload: next, cumulativeLength: 0) : nil
+      }
+      #expect(repair.moved == (firstResent == 1 ? [] : [copy]))
+      #expect(repair.warnings.map { $0.contains("resent 1 of these") } == (firstResent == 2 ? [true] : []))
+    }
+  }
+
   @Test("of an earlier life of the region are not put after newer messages that are offloaded")
   func earlierLifeAndOffloaded() async throws {
     try await BookieAdminFixture.run(bookies: 3) { api in
