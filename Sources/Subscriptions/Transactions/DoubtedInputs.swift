@@ -16,6 +16,8 @@ package struct DoubtedInputs: Equatable, Sendable {
   private var spans: [Scope: SpanSet] = [:]
   /// By region, the end of a skipped gap that may have consumed any message of another origin.
   private var unboundedGaps: [String: Position] = [:]
+  /// Whether every message is in doubt. Not saved, because each report's barrier shows it again.
+  package var includesAll: Bool = false
 
   package init(properties: [String: Int64] = [:]) {
     for region in properties.parts(of: .unboundedGapLedger) {
@@ -59,6 +61,11 @@ package struct DoubtedInputs: Equatable, Sendable {
     spans[scope, default: SpanSet()].insert(after: after, through: last)
   }
 
+  /// Adds each origin's messages up to the last one that is reported.
+  package mutating func add(_ report: SubscriptionReport.Progress, reportedBy reporter: String) {
+    for (origin, last) in report.acknowledged.ends { add(origin, through: last, reportedBy: reporter) }
+  }
+
   package mutating func noteSkip(by region: String, through end: Position) { unboundedGaps[region] = end }
 
   /// A gap's transactions have consumed only what their region had when it passed the gap. If another region has become
@@ -75,6 +82,7 @@ package struct DoubtedInputs: Equatable, Sendable {
   }
 
   func messages(among reported: MessageSet, reportedBy region: String) -> MessageSet {
+    guard !includesAll else { return MessageSet(through: reported.ends) }
     var all: MessageSet = MessageSet()
     for (scope, set) in spans where scope.reporter.isEmpty || scope.reporter == region {
       for span in set.spans { all.insert(scope.origin, after: span.after, through: span.last) }

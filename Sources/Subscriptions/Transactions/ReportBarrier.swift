@@ -54,6 +54,15 @@ package struct BarrierCheck: Sendable {
       return watermarks[origin] ?? .earliest >= position
     }
   }
+
+  /// Whether the sender has applied intents of a lost region that are missing here. Their transactions are void, unless the
+  /// active region has them.
+  package func lacksIntents(of lost: [String], in barrier: ReportBarrier, watermarks: OriginVector) -> Bool {
+    barrier.intents.contains { origin, position in
+      guard lost.contains(origin.region), watermarks[origin] ?? .earliest < position else { return false }
+      return delivered[origin.region].map { $0.origin != origin || $0.position < position } ?? true
+    }
+  }
 }
 
 /// The last place in a log where an intent was void or may have been lost. Other regions' reports can include its acknowledgements.

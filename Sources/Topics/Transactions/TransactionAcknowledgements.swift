@@ -230,9 +230,16 @@ package struct TransactionAcknowledgements: Sendable {
     }
     // An undecided transaction may turn out to be void.
     let isFinal: Bool = state.receiver.isSettled(name)
+    let doubted: DoubtedInputs = doubts(about: barrier, from: region)
     let reply: SubscriptionReply = try await replica.receive(
       state.receiver.filter(progress, from: region, for: name), from: region, epoch: Int(epoch),
-      distrustingBefore: place, doubted: doubts(about: barrier))
+      distrustingBefore: place, doubted: doubted)
+    // The doubt must outlast the epoch. Relays bring a standby the intents soon, and may carry its only reports.
+    if doubted.includesAll, case .provisional(_, _, .some) = reply,
+      activeRegion == topic.localCluster || topic.policies.plan.relay == nil
+    {
+      changeDoubts { $0.add(progress, reportedBy: region) }
+    }
     guard !isFinal, case .applied(let entries, let excluded) = reply else { return reply }
     return .provisional(backlogEntries: entries, excluded: excluded, problem: nil)
   }
@@ -241,9 +248,14 @@ package struct TransactionAcknowledgements: Sendable {
   ///
   /// The ``MissedIntents`` are not enough: the notice of a gap can overtake
   /// messages whose intents are in it, or come before this region has heard that there is an active one.
-  private func doubts(about barrier: ReportBarrier) -> DoubtedInputs {
+  private func doubts(about barrier: ReportBarrier, from region: String) -> DoubtedInputs {
     guard activeRegion != nil else { return DoubtedInputs() }
     var doubts: DoubtedInputs = DoubtedInputs(properties: topic.progressCursor.properties)
+    // A standby can have commits that a forced failover did not collect. Nothing here says which messages they consumed.
+    if region != activeRegion, let lost: [String] = topic.sharedPolicies.value.common.home?.takeover?.regions {
+      let others: [String] = lost.filter { $0 != topic.localCluster }
+      doubts.includesAll = state.barriers.lacksIntents(of: others, in: barrier, watermarks: watermarks)
+    }
     guard case let gaps = topic.inboundGaps, !gaps.isEmpty else { return doubts }
     let origins: Set<OriginKey> = Set(topic.watermarks.keys).union(barrier.intents.keys)
     // A gap does not say which incarnation its positions belong to.

@@ -2,6 +2,7 @@ import Access
 import EventLoops
 import PulsarWire
 import Statistics
+import Subscriptions
 import TestSupport
 import Testing
 import TopicLog
@@ -176,6 +177,40 @@ import Transactions
     #expect(rules.verdict(on: id) == (isExposed ? .void : .committed))
   }
 
+  @Test(arguments: ["us", "eu"]) func aRestoredRegionCannotMakeItsOwnCommitVoid(active: String) {
+    let id = TransactionID(coordinator: 0, number: 1)
+    var (source, restored) = (TransactionEvidence(), TransactionEvidence())
+    (source.shown, source.exposed, source.adoptedBy) = ([id], [id], ["eu/1": [id]])
+    (restored.hidden, restored.voided, restored.origin) = ([id], [id], "eu/1")
+    func verdict(third: TransactionEvidence = TransactionEvidence()) -> VerdictRules.Verdict {
+      VerdictRules(["us": [a: source], "eu": [a: restored], "ap": [a: third]], target: "eu", active: active)
+        .verdict(on: id)
+    }
+    #expect(verdict() == .committed)
+    // A later failover has overruled the marker.
+    #expect(verdict(third: restored) == .void)
+    restored.adoptedBy = source.adoptedBy
+    #expect(verdict() == .void)
+    // An earlier release does not list its markers, and a rebuilt region never had this one.
+    for origin in [nil, "eu/2"] {
+      (restored.adoptedBy, restored.origin) = (nil, origin)
+      #expect(verdict() == .void)
+    }
+  }
+
+  @Test(arguments: [1, 2]) func onlyACommitInALaterEpochCountsAsAdopted(epoch: Int) throws {
+    let id = TransactionID(coordinator: 0, number: 1)
+    var scan = EvidenceScan(
+      .outcomes(of: TransactionRanges([id])), local: OriginKey(region: "us", incarnation: 1), lastUndrainedEpoch: 2,
+      backlog: nil, peers: 2)
+    let marker = TransactionRecord.Marker(
+      outcome: .committed, isImmediate: true, participants: [:], entries: 1, first: .earliest)
+    for (content, epoch) in [(TransactionEntry.Content.messages(1), 1), (.record(.marker(marker)), epoch)] {
+      try scan.add(TransactionEntry(id: id, content: content, epoch: epoch), at: .earliest, .committed(isAtomic: true))
+    }
+    #expect(scan.result.adoptedBy == (epoch == 2 ? ["us/1": [id]] : [:]) && scan.result.origin == "us/1")
+  }
+
   @Test func aCommitThatLostAPartIsReportedUntilItIsReplaced() async throws {
     try await withMesh { mesh in
       let (transactions, caller) = (mesh["us"].broker.transactions, TransactionCaller(role: ""))
@@ -323,6 +358,23 @@ import Transactions
     }
   }
 
+  @Test func anOutputIsNotHiddenWhileItsInputStaysAcknowledged() async throws {
+    try await withMesh { mesh in
+      let (us, eu) = (try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]))
+      try await us.subscribe()
+      try await us.producer.send(2)
+      await eventually { (try? await eu.backlog()) == ["us-0", "us-1"] }
+      try await diverge(mesh, input: "us-1")
+      var options = RefillPlan.Options()
+      options.replaces = true
+      let (refiller, order) = (mesh.refiller(of: "us"), mesh.order("us", topic: b))
+      #expect(try await refiller.plan(order, options).refusal?.contains("inputs acknowledged in \(us.name)") == true)
+      try await transact("again", in: mesh["eu"], input: "us-1")
+      await expect(["kept-0", "void-0", "again-0"], in: mesh["us"])
+      #expect(try await refiller.plan(order, options).refusal == nil)
+    }
+  }
+
   @Test(arguments: ["1:5", "1:5+-1", "1:5+2,1:7+0", "1:18446744073709551615+1", "0:1+4000000"])
   func invalidRangesAreRefused(text: String) {
     #expect(throws: (any Error).self) {
@@ -359,6 +411,40 @@ import Transactions
       try await us.acknowledge(["us-0"])
       for source in [us, ap] { try await source.topic.subscriptionSync.flush(to: "eu") }
       await eventually { try await eu.backlog() == inputs }
+    }
+  }
+
+  @Test(arguments: [false, true]) func aMissedStandbyCannotAcknowledgeTheInputOfAVoidTransaction(isOwnInput: Bool)
+    async throws
+  {
+    try await withMesh(GeoMesh.triangle, active: isOwnInput ? "eu" : "us") { mesh in
+      let (us, eu) = (try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]))
+      let (source, inputs) = isOwnInput ? (eu, ["eu-0", "eu-1"]) : (us, ["us-0", "us-1"])
+      try await source.subscribe()
+      try await source.producer.send(2)
+      for region in mesh.regions { await eventually { (try? await SubscriptionCopy(region).backlog()) == inputs } }
+      try await failOver(mesh, to: "us")
+      for other in ["us", "ap"] { try await mesh.cut(other, "eu") }
+      try await transact("void", in: us.region, input: inputs[0])
+      await expect(["void-0"], in: mesh["ap"])
+      await eventually { try await !SubscriptionCopy(mesh["ap"]).backlog().contains(inputs[0]) }
+      for name in ["us", "ap"] { try await mesh.kill(name) }
+      try await failOver(mesh, to: "eu", isForced: true)
+      _ = try await coordinator(mesh).endHold(discarding: false)
+      try await mesh.heal("ap", "eu")
+      try await mesh.restart("ap")
+      await eventually { mesh["ap"].broker.resolver.home(of: mesh.namespace).region == "eu" }
+      let ap = try SubscriptionCopy(mesh["ap"])
+      await eventually {
+        let problem = try await ap.topic.onLoop { $0.subscriptionSync.copies(in: "eu").first?.problem }
+        return problem?.contains("keeps acknowledged messages") == true
+      }
+      #expect(try await eu.backlog() == inputs)
+      // Saved, because the next epoch has no lost region.
+      let doubts = try await eu.topic.onLoop { DoubtedInputs(properties: $0.progressCursor.properties) }
+      #expect(doubts != DoubtedInputs())
+      try await transact("again", in: eu.region, input: inputs[0])
+      await expect(["again-0"], in: eu.region)
     }
   }
 
