@@ -4,11 +4,13 @@ import contextlib
 import json
 import os
 import shutil
+import signal
+import subprocess
 
 import pulsar
 import pytest
 from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
-from meridian import Region, eventually, quiet
+from meridian import Region, eventually, freeze, quiet
 
 SETTINGS = {"topicIdleUnloadSeconds": 2, "retentionCheckIntervalInSeconds": 1}
 
@@ -393,3 +395,39 @@ def test_one_forgetful_bookie_loses_no_acknowledged_message(tmp_path, damage):
             assert [int(consumer.receive(60_000).data()) for _ in range(1000)] == list(range(1000))
     finally:
         region.stop()
+
+
+def test_a_failover_without_a_majority_overrules_a_vote_that_only_a_restored_region_has(voters):
+    with AutoDrill(voters, "overruled", "") as drill:
+        publish(drill, "t", range(10))
+        take_snapshot(voters.us)
+        drill.await_settled("us")
+        drill.disable()
+        publish(drill, "t", range(10, 20))
+        await_replicated(drill, "t", 20)
+        restore_snapshot(voters.us)
+        await_lag(drill, "serves no clients")
+        drill.cli("failover run", "--to=eu --force --without-majority --yes")
+        eventually(lambda: [name for name in voters.regions if drill.is_active(name)] == ["eu"], TIMEOUT)
+        publish(drill, "t", range(20, 30), "eu")
+        assert_backlog(drill, "eu", "t", range(30))
+
+
+def test_a_topic_that_an_unrecognized_restore_has_lost_is_reported(tmp_path):
+    with Voters(tmp_path, ("us", "eu")) as voters, AutoDrill(voters, "unseen", options=None) as drill:
+        drill.cli("failover run", "--to=us --yes")
+        publish(drill, "old", range(10))
+        drill.await_ok()
+        # Mostly no lineage mark falls into so short a time.
+        freeze(voters.us.process.pid)
+        subprocess.run(["cp", "-a", voters.us.directory / "data", voters.us.directory / "snapshot"], check=True)
+        voters.us.process.send_signal(signal.SIGCONT)
+        publish(drill, "new", range(10))
+        await_replicated(drill, "new", 10)
+        restore_snapshot(voters.us)
+        publish(drill, "new", range(10, 20))
+        await_replicated(drill, "new", 20)
+        await_lag(drill, "lacks messages that it published")
+        replace_origin(voters, f"{drill.namespace}/new")
+        drill.await_ok()
+        assert_backlog(drill, "us", "new", range(20))

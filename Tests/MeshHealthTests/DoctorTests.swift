@@ -114,6 +114,15 @@ import Transport
     #expect(finding.remedy.contains("refill a/b --region us`"))
   }
 
+  @Test func aRestoreThatWasNotRecognizedStillWarnsOfSkippedMessages() throws {
+    let topic = try TopicName("persistent://a/b/t")
+    var record = CopyRecord()
+    record.conclude(Shortfalls([Shortfall(.rolledBack, in: topic)]), isWhole: true, by: "eu")
+    let health = try #require(CopyHealth(record, of: topic.namespace, in: "us", isActive: true))
+    let remedy = try #require(health.findings.first).remedy
+    #expect(!record.isRestored && remedy.contains("reset-cursor") && remedy.contains("Readers may have skipped"))
+  }
+
   @Test func onlyAStoreInUseFails() {
     let checks: [ObjectStoreCheck] = [
       .init(store: "a", usedBy: "a/b", isConfigured: true),

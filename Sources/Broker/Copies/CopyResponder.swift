@@ -104,10 +104,16 @@ extension CopyResponder: RestoreInquiry {
     } catch is CopyCall.Unsupported { return false }
   }
 
-  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, isHole: Bool, heldBy region: String) async throws {
+  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, _ sign: SignOfLoss, heldBy region: String)
+    async throws
+  {
     _ = try await isRestored(region, in: topic.namespace)
+    // The audit's own rules, which it could no longer apply once a new entry has replaced this one.
+    let isUndeleted: Bool =
+      try await sign == .restart ? broker.context.metadata.get(LocalDeletions.key(topic)) == nil : false
     try await broker.policies.updateCopy(of: topic.namespace) {
-      if isHole || $0.isRestored { $0.add(Shortfall(.rolledBack, in: topic, last: entry), heldBy: region) }
+      guard sign == .hole || $0.isRestored || isUndeleted && entry.storedAtMs > $0.refilledAtMs ?? .min else { return }
+      $0.add(Shortfall(.rolledBack, in: topic, last: entry), heldBy: region)
     }
   }
 }

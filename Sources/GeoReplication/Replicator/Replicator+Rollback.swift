@@ -67,9 +67,11 @@ extension Replicator {
       let earlier: ClosedRange<Position> = lostPositions ?? before...watermark
       lostPositions = min(earlier.lowerBound, before)...max(earlier.upperBound, watermark)
     }
+    let isRefilled: Bool = topic.restoredThrough != nil || topic.inboundRefill != nil
+    let sign: SignOfLoss = isHole ? .hole : watermark.ledgerID < topic.startLedger && !isRefilled ? .restart : .none
     eventLoop.makeFutureWithTask { [topic, link, cursor] in
       if isHole { try await cursor.flush() }
-      try await inquiry.noteUnknown(Shortfall.Entry(stamp), of: topic.name, isHole: isHole, heldBy: link.remote)
+      try await inquiry.noteUnknown(Shortfall.Entry(stamp), of: topic.name, sign, heldBy: link.remote)
     }.whenComplete { [weak self] result in
       guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
       switch result {

@@ -150,7 +150,8 @@ package struct CopyHealth: Codable, Sendable, Equatable {
         remedy: "Run \(replace)."
           + (isRestored
             ? " If only its metadata was restored, run `meridian ledgers adopt` instead. Accepting the loss does not unblock a blocked link."
-            : ""))
+            : ""),
+        hasLostOwn: true)
     case .different where group.hasOtherValues == true:
       finding(
         .doubt, "has other values than its sources for keys of \(topics)",
@@ -182,11 +183,15 @@ package struct CopyHealth: Codable, Sendable, Equatable {
     }
   }
 
-  private func finding(_ code: Finding.Code, _ text: String, remedy: String, headline: String? = nil) -> Finding {
+  private func finding(
+    _ code: Finding.Code, _ text: String, remedy: String, headline: String? = nil, hasLostOwn: Bool = false
+  ) -> Finding {
     let isRollback: Bool = isRestored && code == .doubt
+    // A restore can go back too little to be recognized, and then shows only in the lost messages.
     let skips: String =
-      isRollback
-      ? " Replicated subscriptions may have skipped messages that were published in \(region) since the restore: "
+      isRollback || hasLostOwn
+      ? " Replicated subscriptions may have skipped messages that were published in \(region) since "
+        + "\(isRestored ? "the restore" : "the loss"): "
         + "after the repair, move them back with `meridian topics reset-cursor` and --time. "
         + "Readers may have skipped the missing messages: restart them from a time before those." : ""
     let accept: String = " To accept this: `meridian accept-loss \(region) --copy \(namespace)`."

@@ -8,8 +8,17 @@ package protocol RestoreInquiry: Sendable {
   func wasRestored(_ region: String, in namespace: NamespaceName, sinceMs: Int64) async throws -> Bool
   /// The other region has an entry of this one that the log lacks. After a restore, that must be on record before the next
   /// entry moves the watermark past it.
-  /// - Parameter isHole: whether the log has had earlier entries, which proves a loss even if no restore is known.
-  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, isHole: Bool, heldBy region: String) async throws
+  func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, _ sign: SignOfLoss, heldBy region: String)
+    async throws
+}
+
+/// What a log says about an own entry that it lacks, even if no restore is known.
+package enum SignOfLoss: Sendable {
+  /// It has had earlier entries, which proves a loss.
+  case hole
+  /// The entry is from before the broker's start, which may have been from a copy of the disks that lacked the topic.
+  case restart
+  case none
 }
 
 extension Topic {

@@ -91,6 +91,28 @@ extension SubscriptionCopy {
     }
   }
 
+  @Test(.virtualTime, arguments: ["us", "eu"]) func aCopyThatStartsAfterTrimmedMessagesIsReported(origin: String)
+    async throws
+  {
+    try await GeoMesh.with(["us-eu"]) { mesh in
+      let us = try Copy(mesh["us"])
+      try await mesh["eu"].policies.updateNamespace(mesh.namespace) { $0.retentionPolicies = nil }
+      try await us.subscribe(isReplicated: false)
+      try await Copy(mesh[origin]).producer.send(2)
+      await us.wait(entries: 2)
+      await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
+      try await mesh.kill("eu")
+      try await mesh.restart("eu")
+      let eu = try Copy(mesh["eu"])
+      await eventually {
+        try await eu.topic.log.trim()
+        return try await eu.topic.onLoop { $0.log.trimmedThrough > .earliest }
+      }
+      try await us.region.broker.subscriptions.setReplicated(true, subscription: "s", on: us.name)
+      await eventually { try await us.stats()?.wouldSkip == true }
+    }
+  }
+
   @Test(.virtualTime) func aSkipTravelsButExpiryAndEvictionDoNot() async throws {
     try await withCopies { us, eu in
       try await us.subscribe()
