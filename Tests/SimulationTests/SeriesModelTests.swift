@@ -13,6 +13,10 @@ import TopicLog
     }
   }
 
+  @Test func aWithdrawnMessageCountsAsAnotherRegionsHistory() {
+    #expect(throws: Never.self) { try ModelHistory(seed: 504_241_098_528).run() }
+  }
+
   /// Without epoch starts, readers only repeat messages. The next test notices that.
   @Test(.serialized, arguments: SeriesMutant.allCases.filter { $0 != .forgetsEpochStarts })
   func notices(_ mutant: SeriesMutant) {

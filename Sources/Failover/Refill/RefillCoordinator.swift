@@ -170,10 +170,11 @@ package struct RefillCoordinator: Sendable {
     return found
   }
 
-  /// Messages and subscriptions can have arrived since the plan was made.
-  private func replan(_ confirmed: RefillPlan) async throws -> RefillPlan {
+  /// Messages and subscriptions can have arrived since the plan was made, and sources can have trimmed.
+  private func replan(_ confirmed: RefillPlan, isDrained: Bool = false) async throws -> RefillPlan {
     let current: RefillPlan = try await survey(confirmed.order, confirmed.options).following(confirmed.verdicts)
-    guard let refusal = try await rivalRefill() ?? current.refusal else { return current }
+    let loss: String? = isDrained ? current.refusal(since: confirmed) : nil
+    guard let refusal = try await rivalRefill() ?? current.refusal ?? loss else { return current }
     // An earlier run may have deleted a copy, and a new message there would keep its history out.
     if confirmed.stored == nil { _ = try await cancel() }
     throw FailoverError(.refused, refusal)
@@ -197,7 +198,7 @@ package struct RefillCoordinator: Sendable {
     if plan.replaces {
       _ = try await wait(for: .draining, of: plan)
       // Streams that were already open have kept delivering.
-      plan = try await replan(confirmed)
+      plan = try await replan(confirmed, isDrained: true)
       discards = plan.topics.map { RefillStep($0.name, .discard(order: confirmed.order.id)) }
     }
     var notes: [String] = []

@@ -125,12 +125,27 @@ package struct RefillPlan: Sendable {
       return
         "\(doubt). Include the active region if it has a copy, or add --allow-loss to `meridian replication refill`"
     }
+    if let loss = verdicts.lostOutput(in: target) {
+      return "\(loss). Wait until transactions in the active region have consumed them again. Otherwise first replace "
+        + "those topics in \(target), or add --allow-loss"
+    }
     guard replaces, let topic = topics.first(where: { $0.target?.isUnused == false && mayReorderKeys($0) }) else {
       return nil
     }
     return "--replace could bring back old values and deleted keys of the compacted topic \(topic.name): several "
       + "regions have written to it, and a refill does not keep the order between them. To correct a key, publish it "
       + "again instead. To replace the copy anyway, save the table of \(target) and add --allow-loss"
+  }
+
+  /// Why the drained copy must not be deleted: it could lose messages, and the `confirmed` plan did not warn of that.
+  func refusal(since confirmed: RefillPlan) -> String? {
+    guard replaces, !options.allowsLoss else { return nil }
+    let warned: Set<TopicName> = Set(confirmed.topics.filter(confirmed.mayHaveLastCopies).map(\.name))
+    // The counts of a busy topic differ without any loss.
+    return topics.first { !warned.contains($0.name) && mayKeepOlderMessagesThanASource($0) }.map {
+      "--replace could lose messages of \($0.name): the copies have changed since the plan was made, and \(order.region) "
+        + "may now have some that no source can send. Consume or save them in \(order.region), and repeat the command"
+    }
   }
 
   private func mayReorderKeys(_ topic: Copies) -> Bool { areAllActive && topic.isSharedTable(target: order.region) }
@@ -143,7 +158,7 @@ package struct RefillPlan: Sendable {
         + "the positions of older messages in \(region), and cannot be replicated. Consume them in \(target), or save them with "
         + "`meridian topics peek-messages` and the subscription pulsar.repl.\(region). Then add --allow-loss"
     }
-    if let refusal = refusal(ofIncompleteSources: topic), !options.allowsLoss { return refusal }
+    if let refusal = refusal(ofIncompleteSources: topic, own: own), !options.allowsLoss { return refusal }
     for origin in own.watermarks {
       guard let obstacle = senders.obstacle(to: origin, in: topic, order) else { continue }
       // A source that got a compacted view lacks the origin's superseded last entries, and always will.
@@ -170,7 +185,8 @@ package struct RefillPlan: Sendable {
     }
     guard own.localMessages > 0 else { return nil }
     guard own.destinations.contains(where: order.sources.contains) else {
-      return "\(target) does not replicate \(topic.name) to a source, so --replace would lose its messages"
+      return "\(target) does not replicate \(topic.name) to a source, so --replace would lose its messages. "
+        + "First add that direction with `meridian replication enable`"
     }
     return own.destinations.first(where: isAbsent).map {
       "--replace must first replicate the messages of \(topic.name) from \(target) to \($0), which is not part of the "
@@ -178,10 +194,18 @@ package struct RefillPlan: Sendable {
     }
   }
 
-  private func refusal(ofIncompleteSources topic: Copies) -> String? {
+  private func refusal(ofIncompleteSources topic: Copies, own: RefillTopic) -> String? {
     let target: String = order.region
-    let incomplete: [String] = topic.ordered.map(\.key).filter { senders.lacking[$0]?.contains(topic.name) == true }
-    guard let source = incomplete.first(where: { targetLacks[$0]?.contains(topic.name) != true }) else {
+    // The audit does not count what a gap explains.
+    let isLastCopy: Bool = topic.sources.values.allSatisfy { $0.lacksMessages(of: target, storedIn: own) }
+    let incomplete: [String] = topic.ordered.map(\.key).filter {
+      isLastCopy || senders.lacking[$0]?.contains(topic.name) == true
+    }
+    func hasMore(_ source: String) -> Bool {
+      targetLacks[source]?.contains(topic.name) == true
+        || topic.sources[source].map { own.lacksMessages(of: source, storedIn: $0) } == true
+    }
+    guard let source = incomplete.first(where: { !hasMore($0) }) else {
       // Its repair would be refused in turn.
       return incomplete.first.map {
         "--replace could lose messages of \(topic.name): \(target) and \($0) each have some that the other lacks. Unless "
@@ -189,8 +213,20 @@ package struct RefillPlan: Sendable {
           + "--allow-loss, and repair the copies that `meridian lag` lists afterwards"
       }
     }
+    let caution: String =
+      topics.contains { mayKeepOlderMessages(in: source, than: target, $0) }
+      ? " The repair deletes the old messages that only \(source) may still have, so consume or save those before it."
+      : ""
+    if isLastCopy {
+      let name: String = ShellWord.quoted(topic.name.partitionedTopic.description)
+      return
+        "--replace would lose messages that \(target) has published to \(topic.name): every source has a gap in them. "
+        + "Repair \(source) first: `meridian replication refill \(name) --region \(source) --replace`.\(caution) "
+        + "If an operator has skipped the messages, no repair restores them: consume them in \(target) or save them with "
+        + "`meridian topics peek-messages`, and add --allow-loss to this command"
+    }
     return "--replace could lose messages of \(topic.name): the source \(source) lacks some that \(target) has. "
-      + "Repair \(source) first, as `meridian lag` says, or add --allow-loss"
+      + "Repair \(source) first, as `meridian lag` says, or add --allow-loss" + (caution.isEmpty ? "" : ".\(caution)")
   }
 
   private func isAbsent(_ region: String) -> Bool { !senders.contains(region) && !order.lostRegions.contains(region) }
@@ -239,9 +275,11 @@ package struct RefillPlan: Sendable {
       warn("The messages that \(target) has accepted since it was restored will be lost") {
         $0.target?.unsendableTo != nil
       }
-      warn("\(target) stores more entries than any source, and those that no source retains will be lost") { topic in
-        topic.sources.values.allSatisfy { $0.entries < topic.target?.entries ?? 0 }
-      }
+      warn(
+        "\(target) may have messages that no source can send, such as those that their origin has trimmed or deleted, or "
+          + "that were never replicated. They will be lost, even if a subscription has not acknowledged them, so consume or "
+          + "save them first. This affects",
+        where: mayHaveLastCopies)
     } else if order.topic == nil {
       warn(
         "\(target) already has newer messages in these topics. Readers and compaction will see the history after them"
@@ -315,6 +353,34 @@ package struct RefillPlan: Sendable {
   }
 
   // MARK: Comparing copies
+
+  /// Counts alone miss them if the target lacks other messages, which is the usual reason to replace it.
+  private func mayHaveLastCopies(_ topic: Copies) -> Bool {
+    topic.sources.values.allSatisfy { $0.entries < topic.target?.entries ?? 0 }
+      || mayKeepOlderMessagesThanASource(topic)
+  }
+
+  private func mayKeepOlderMessagesThanASource(_ topic: Copies) -> Bool {
+    topic.sources.keys.contains { mayKeepOlderMessages(in: order.region, than: $0, topic) }
+  }
+
+  /// False only if the other copy provably begins no later, and has no gap from there on. A copy can begin late without
+  /// having trimmed anything: it may have been deleted, or joined at the latest message.
+  private func mayKeepOlderMessages(in holder: String, than other: String, _ topic: Copies) -> Bool {
+    func copy(in region: String) -> RefillTopic? { region == order.region ? topic.target : topic.sources[region] }
+    func oldest(in region: String) -> RefillTopic.Origin? {
+      let current: String? = region == order.region ? incarnation : senders.incarnations[region]
+      guard let copy = copy(in: region), copy.entries > 0 else { return nil }
+      return copy.oldest
+        ?? copy.first.map { .init(region: region, incarnation: current.flatMap { UInt64($0) } ?? 0, position: $0) }
+    }
+    guard let held = copy(in: holder), held.entries > 0, let rest = copy(in: other) else { return false }
+    // Copies store several origins in different orders, so their first entries then prove nothing about the others.
+    guard held.watermarks.count + (held.localMessages > 0 ? 1 : 0) <= 1,
+      let kept = oldest(in: holder), let first = oldest(in: other)
+    else { return true }
+    return !kept.includes(first) || rest.gapEnds?[kept.region].map { $0 >= kept.position } == true
+  }
 
   private func missingOwnOrigins(_ topic: Copies) -> [RefillTopic.Origin] {
     let known: [RefillTopic.Origin] = replaces ? [] : topic.target?.watermarks ?? []

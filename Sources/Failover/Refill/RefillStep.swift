@@ -123,6 +123,10 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   /// The first entry that the copy ever had; nil if there is none, or it was trimmed.
   package var start: Position?
   package var end: Position = .earliest
+  /// The first entry that it still stores.
+  package var first: Position?
+  /// By origin, the end of the last gap in its messages.
+  package var gapEnds: [String: Position]?
   /// The messages that clients have published to this copy.
   package var localMessages: UInt64 = 0
   package var watermarks: [Origin] = []
@@ -155,6 +159,12 @@ package struct RefillTopic: Codable, Hashable, Sendable {
     guard start == nil else { return true }
     guard let table else { return false }
     return !table.beganLate || other.beganLate && (table.oldestMs ?? Int64.max) <= (other.oldestMs ?? Int64.max)
+  }
+
+  /// Whether the copy has a gap in the messages that the `origin`'s copy has published and still stores.
+  func lacksMessages(of origin: String, storedIn copy: RefillTopic) -> Bool {
+    guard copy.localMessages > 0, let first = copy.first, let last = gapEnds?[origin] else { return false }
+    return first <= last && last <= copy.end
   }
 
   /// Whether the copy has never stored a message.

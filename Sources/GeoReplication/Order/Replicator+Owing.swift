@@ -5,7 +5,12 @@ import Topics
 
 extension Replicator: OwingSender {
   func holdings(for destination: OwedEntries.Origin) -> [OwedEntries.Holding] {
-    let mayRewind: Bool = owesHistory || state.lastStored != nil && state.remote.isNew(destination.incarnation)
+    // A direct stream rewinds only when it opens, which it does after the lanes with the restored entries.
+    let awaitsStream: Bool =
+      refillID != nil && following.resumedOrderID != refillID && !following.isIndirect && obstructingPause == nil
+      && topic.restoredThrough != nil
+    let mayRewind: Bool =
+      owesHistory || awaitsStream || state.lastStored != nil && state.remote.isNew(destination.incarnation)
     guard mayRewind || unconfirmedBacklog?.messages != 0 else { return [] }
     wake()
     let isStalled: Bool =

@@ -25,19 +25,21 @@ struct EvidenceScan: Sendable {
   private let trustsRecords: Bool
   private var evidence: TransactionEvidence = TransactionEvidence()
   private var inputs: VoidInputs = VoidInputs()
+  private var firstEpochs: [TransactionID: Int] = [:]
 
   init(
     _ question: TransactionEvidence.Question, local: OriginKey, lastUndrainedEpoch: Int, backlog: Backlog?, peers: Int
   ) {
     trustsRecords = peers <= 1
     (self.question, self.local, self.lastUndrainedEpoch, self.backlog) = (question, local, lastUndrainedEpoch, backlog)
+    if case .outcomes = question { (evidence.adoptedBy, evidence.origin) = ([:], Self.key(of: local)) }
   }
 
   /// Keeps an answer small.
   var isFull: Bool {
     [evidence.shown, evidence.hidden, evidence.aborted, evidence.voided, evidence.acknowledging].contains {
       $0.count >= 500
-    }
+    } || evidence.adoptedBy?.values.contains { $0.count >= 500 } == true
   }
 
   var result: TransactionEvidence {
@@ -53,6 +55,7 @@ struct EvidenceScan: Sendable {
   /// Takes the entries of atomic transactions in order.
   mutating func add(_ entry: TransactionEntry, at position: Position, _ disposition: TransactionDisposition) throws {
     let id: TransactionID = entry.id
+    if case .outcomes(let ids) = question, ids.contains(id), firstEpochs[id] == nil { firstEpochs[id] = entry.epoch }
     switch (question, entry.content, disposition) {
     case (.suspects, .messages, .hidden): evidence.hidden.insert(id)
     case (.suspects, .record(.intent), .hidden) where trustsRecords: evidence.hidden.insert(id)
@@ -63,6 +66,10 @@ struct EvidenceScan: Sendable {
     case (.outcomes(let ids), .messages, .committed) where ids.contains(id):
       evidence.shown.insert(id)
       if entry.epoch < lastUndrainedEpoch { evidence.exposed.insert(id) }
+    case (.outcomes, .record(.marker(let marker)), _) where entry.epoch > firstEpochs[id] ?? .max:
+      if marker.outcome == .committed {
+        evidence.adoptedBy?[Self.key(of: entry.origin ?? local), default: []].insert(id)
+      }
     case (.outcomes(let ids), .record(.intent), _) where ids.contains(id):
       evidence.acknowledging.insert(id)
       evidence.intentsAfter =
@@ -73,6 +80,8 @@ struct EvidenceScan: Sendable {
     default: break
     }
   }
+
+  private static func key(of origin: OriginKey) -> String { "\(origin.region)/\(origin.incarnation)" }
 
   /// The active region has no trace of a transaction whose entries are held, were discarded, or have been trimmed there.
   private mutating func noteArrival(

@@ -71,6 +71,8 @@ extension Topic {
       let view: (entries: Int64, bytes: Int64) = history.viewBacklog(from: .earliest)
       (copy.entries, copy.bytes) = (copy.entries + view.entries, copy.bytes + view.bytes)
     }
+    copy.first = log.firstPosition
+    copy.gapEnds = inboundGaps.compactMapValues { $0.records.map(\.through).max() }
     for gaps in inboundGaps.values where gaps.records.contains(where: { $0.reason == .lost }) { copy.hasLoss = true }
     if transactions.isUsed {
       (copy.hasTransactions, copy.mayHaveVoidOutput) = (true, lastUndrainedEpoch > 0 ? true : nil)

@@ -92,6 +92,8 @@ final class StoryOperator: @unchecked Sendable {
   var onPlan: (FailoverPlan, String) -> Void = { _, _ in }
   /// The choice that the next failover stores.
   var messageIDs: MessageIDChoice?
+  /// The standbys that a failover has reported as missed.
+  private(set) var missedSurvivors: Set<String> = []
 
   func failOver(to target: String, isForced: Bool = false, onStep: @escaping @Sendable () -> Void = {}) throws {
     try admin.complete("fail over to \(target)\(isForced ? " by force" : "")") { [self] regions in
@@ -103,11 +105,12 @@ final class StoryOperator: @unchecked Sendable {
         throw Violation("\(problem.lines)")
       }
       onPlan(plan, target)
-      _ = try await operation.run(plan) { [self] progress in
+      let result: FailoverResult = try await operation.run(plan) { [self] progress in
         stage.note("OPERATOR: \(progress.lines)")
         onFailoverOutput(progress.lines)
         if progress.event == .draining || progress.event == .activating { onStep() }
       }
+      missedSurvivors.formUnion(result.missedSurvivors ?? [])
     }
     (active, messageIDs) = (target, nil)
   }

@@ -20,7 +20,7 @@ struct Ending {
   /// Whether the loss leaves too few regions for the quorum.
   private var lacksQuorum: Bool {
     let mix: Mix = sites.mix
-    return mix.has(.quorum) && !mix.has(.thirdRegion) && !(mix.has(.continueAlone) && sites.hasElections)
+    return mix.has(.quorum) && sites.members.count < 3 && !(mix.has(.continueAlone) && sites.hasElections)
   }
 
   func run() async throws {
@@ -49,6 +49,9 @@ struct Ending {
       }
       stage.note("HEALTH \(problems.isEmpty ? "OK" : "\(problems.map(\.lines))")")
       if problems.isEmpty { return true }
+      if problems.contains(where: { $0.remedy.contains("Readers may have skipped") }) {
+        judge.hasWarnedOfReaders = true
+      }
       if let alarm = problems.first(where: {
         [.gap, .loss, .discards].contains($0.code) || $0.code == .doubt && !$0.remedy.hasPrefix("Wait")
       }), judge.damage.isEmpty {

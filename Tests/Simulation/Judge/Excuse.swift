@@ -20,6 +20,8 @@ enum Excuse: String, CaseIterable {
   case severalNamespaces
   /// A clock has jumped past its timeout.
   case wrongClock
+  /// A reader went on in a restored region that lacked it, and health has said so.
+  case restoredReader
 
   /// Where the manual states the rule.
   var rule: String {
@@ -32,6 +34,7 @@ enum Excuse: String, CaseIterable {
     case .voidCommit: "docs/concepts/transactions.md#failover"
     case .severalNamespaces: "docs/concepts/transactions.md#limits"
     case .wrongClock: "docs/concepts/policies.md#message-time"
+    case .restoredReader: "docs/guarantees.md#known-faults"
     }
   }
 }

@@ -79,6 +79,8 @@ struct FinalReading {
     guard reader.hasStoredID else { return }
     try await reader.resume(count: .max, expecting: expected(log).filter { !$0.isRead })
     for message in log where message.isDue && !message.isRead && !judge.excusesAbsence(of: message) {
+      let isRestored: Bool = message.damage.contains { $0.action == .operation(.restoreDisks) }
+      if isRestored, judge.hasWarnedOfReaders, judge.excuses(message, by: .restoredReader) { continue }
       lacks(.storedID, message)
     }
   }

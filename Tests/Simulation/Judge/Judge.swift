@@ -14,6 +14,8 @@ final class Judge: @unchecked Sendable {
   var forcedFailovers: Int = 0
   /// Whether health has given its final OK.
   var isPromised: Bool = false
+  /// Whether health has told the operator to restart the readers.
+  var hasWarnedOfReaders: Bool = false
   private let sites: Deployment
 
   init(_ sites: Deployment) {

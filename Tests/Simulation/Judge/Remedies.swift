@@ -61,7 +61,9 @@ final class Remedies: @unchecked Sendable {
       await attempt("apply a remedy") {
         do { try await run(remedy) } catch {
           // The refusal asks for it again after another repair.
-          if "\(error)".contains("first, as `meridian lag` says") { applied.remove(remedy) }
+          if ["first, as `meridian lag` says", "every source has a gap"].contains(where: "\(error)".contains) {
+            applied.remove(remedy)
+          }
           throw error
         }
       }

@@ -37,6 +37,8 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
   /// By message number: what a consumer has acknowledged since the last seek back, and before it.
   private var acknowledged: Set<Int> = []
   private var undone: Set<Int> = []
+  /// By region, what it had trimmed when its copy appeared. `lag` reports those messages as `WOULD SKIP`.
+  private var trimmedBeforeCopy: [Int: Position] = [:]
   /// Whether consumers leave a message unacknowledged.
   private var isHole: [Int: Bool] = [:]
 
@@ -100,6 +102,7 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
       !isEventRunning || mesh.regions.contains { $0.topic?.subscriptions[Self.name]?.consumers.isEmpty == false }
     for region in mesh.regions {
       guard let cursor = cursor(in: region) else { continue }
+      if trimmedBeforeCopy[region.number] == nil { trimmedBeforeCopy[region.number] = region.topic?.log.trimmedThrough }
       for record in records where !mayPass(record, in: region) && hasPassed(cursor, record, in: region) == true {
         let reason = undone.contains(record.number) ? "after a seek back" : "which no consumer has acknowledged"
         stage.fail("R11: \(region.name) skips \(record), \(reason) (\(event) in \(site.name))")
@@ -115,7 +118,11 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
 
   /// Whether the region may pass the message without an acknowledgement. Other regions must not follow it.
   private func isDropped(_ record: History.Record, in region: RegionLife) -> Bool {
-    precedesEvent(record) && (event == .expiry && region === site || event == .subscriberAtLatest && region !== primary)
+    guard event == .subscriberAtLatest else { return precedesEvent(record) && event == .expiry && region === site }
+    guard region !== primary else { return false }
+    guard !precedesEvent(record) else { return true }
+    guard let id = record.positions[region.number], let trimmed = trimmedBeforeCopy[region.number] else { return false }
+    return Position(ledgerID: id.ledgerID, entryID: id.entryID) <= trimmed
   }
 
   private func precedesEvent(_ record: History.Record) -> Bool {

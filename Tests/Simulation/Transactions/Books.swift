@@ -24,6 +24,7 @@ final class Books: @unchecked Sendable {
   var story: Story { witness.story }
   /// Whether a forced failover may void a confirmed commit.
   var allowsLoss: Bool { story.allowsLoss }
+  var missedSurvivors: Set<String> { admin.missedSurvivors }
   /// A clock that has jumped can end a transaction at once, or an hour late.
   var clockErrorMs: Int64 { history.lives.map(\.clockErrorMs).reduce(0, +) }
 

@@ -47,6 +47,7 @@ struct Reckoning {
     guard isExposed(deal) else { return false }
     return deal.writers.contains(region.number) || books.joinedAt[region.number] ?? .distantPast > deal.openedAt
       || regions.count > 2 && books.story.election?.steps.contains(.storm) == true
+      || books.missedSurvivors.contains(region.name)
   }
 
   /// Without retention, a region that joins need not get what is older.

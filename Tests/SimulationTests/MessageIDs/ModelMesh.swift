@@ -147,8 +147,9 @@ final class ModelMesh {
   private func startSeries(in target: ModelRegion, _ rules: SeriesRules) -> MessageIDSeries? {
     drain(to: regions)
     var findings = SeriesFindings()
+    // Like the real comparison, this counts a withdrawn message that never reached the target.
     findings.needsLocalHistory =
-      mutant != .sharesMixedHistory && target.log.contains { $0.message.origin != target.name }
+      mutant != .sharesMixedHistory && regions.flatMap(\.log).contains { $0.message.origin != target.name }
     if mutant != .startsUnequal, Set(regions.map { Set(visible(in: $0).map(\.message.number)) }).count > 1 {
       findings.difference = RegionDifference(.messages, in: target.name, "has other messages")
     }

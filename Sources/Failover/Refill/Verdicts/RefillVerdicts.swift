@@ -16,6 +16,8 @@ package struct RefillVerdicts: Sendable {
   var obstacle: String?
   /// They keep the inputs of void transactions unacknowledged.
   var inputSteps: [RefillStep] = []
+  /// The topics in which the target keeps such inputs acknowledged, although no later transaction has consumed them.
+  var consumedInputs: [TopicName] = []
 
   /// Those of an earlier run, which may have deleted their evidence.
   init(in stored: RefillOrder? = nil) {
@@ -72,8 +74,15 @@ package struct RefillVerdicts: Sendable {
     return unknown.isEmpty ? nil : "\(risk): the active region's verdict is unknown for \(Self.list(unknown))"
   }
 
+  /// Nil unless the target would have acknowledged inputs without any output.
+  func lostOutput(in target: String) -> String? {
+    guard !consumedInputs.isEmpty else { return nil }
+    return "\(target) would hide the output of void transactions, but keep their inputs acknowledged in "
+      + "\(Self.list(consumedInputs)). A failover to \(target) would then skip those inputs"
+  }
+
   func warnings(in target: String) -> [String] {
-    var lines: [String] = doubt(in: target).map { [$0] } ?? []
+    var lines: [String] = [doubt(in: target), lostOutput(in: target)].compactMap { $0 }
     if !void.isEmpty {
       lines.append(
         "\(target) will show no part of these void transactions, which another copy shows: \(Self.list(void))")

@@ -52,6 +52,10 @@ package struct TransactionEvidence: Codable, Hashable, Sendable {
   package var aborted: Set<TransactionID> = []
   /// Those with a failover's void marker, or with a message that the active region lacked when it took over.
   package var voided: Set<TransactionID> = []
+  /// Those that were committed in a later epoch than they began, by the origin of the marker.
+  package var adoptedBy: [String: Set<TransactionID>]?
+  /// The copy's own key in ``adoptedBy``, which includes its incarnation. Nil if its release reports neither.
+  package var origin: String?
   /// The last of the region's own commits before a forced failover that may not have reached the active region.
   package var unconfirmed: [TransactionID] = []
   /// Those with intents, the first of which follows ``intentsAfter``.
@@ -70,6 +74,8 @@ package struct TransactionEvidence: Codable, Hashable, Sendable {
     hidden.formUnion(page.hidden)
     hidden.subtract(page.aborted)
     voided.formUnion(page.voided)
+    adoptedBy = page.adoptedBy?.merging(adoptedBy ?? [:]) { $0.union($1) } ?? adoptedBy
+    origin = page.origin ?? origin
     unconfirmed = (unconfirmed + page.unconfirmed).suffix(Self.maximumUnconfirmed)
     acknowledging.formUnion(page.acknowledging)
     intentsAfter = intentsAfter ?? page.intentsAfter

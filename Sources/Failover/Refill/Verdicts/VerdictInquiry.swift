@@ -69,13 +69,17 @@ struct VerdictInquiry: Sendable {
     try await ask(&evidence) { $1.standing.hasTransactions ? .outcomes(of: suspects) : nil }
 
     let emptied: [TopicName] = plan.topics.filter { plan.replaces || $0.target?.isUnused != false }.map(\.name)
+    let covered: [TopicName] = plan.topics.map(\.name)
     var found: RefillVerdicts = verdicts
     found.decide(
-      evidence, target: plan.order.region, active: active, covered: Set(plan.topics.map(\.name)), emptied: Set(emptied))
+      evidence, target: plan.order.region, active: active, covered: Set(covered), emptied: Set(emptied))
     guard TransactionRanges(found.void).fits, TransactionRanges(found.committed).fits else { throw excess }
     for region in regions where region != plan.order.region {
-      found.inputSteps += try await inputSteps(of: found.void, in: emptied, of: region, evidence[region] ?? [:])
+      found.inputSteps += try await inputSteps(of: found.void, in: covered, of: region, evidence[region] ?? [:])
     }
+    let own: [TopicName: TransactionEvidence] = evidence[plan.order.region] ?? [:]
+    let kept: [TopicName] = Set(own.keys).subtracting(emptied).sorted()
+    found.consumedInputs = try await inputSteps(of: found.void, in: kept, of: plan.order.region, own).map(\.topic)
     verdicts = found
   }
 

@@ -27,6 +27,7 @@ struct VerdictRules: Sendable {
     let judge: TransactionEvidence? = active.flatMap { regions[$0] }
     // No failover can have made it void, so the target hides it only because it has lost a part.
     if let judge, judge.shown.contains(id), !judge.exposed.contains(id) { return .committed }
+    if isForgottenCommit(id) { return .committed }
     if regions[target]?.hidden.contains(id) == true || judge?.hidden.contains(id) == true { return .void }
     if judge?.shown.contains(id) == true { return .committed }
     // The active region has trimmed or lost its parts, never got any, or cannot be asked.
@@ -36,5 +37,15 @@ struct VerdictRules: Sendable {
     // Without a gap, a standby hides a commit only if the active region does.
     if hiding.contains(where: { !$0.standing.hasSkips }) { return .void }
     return showing > 1 ? .committed : .unknown
+  }
+
+  /// Whether the only region that hides it has adopted and committed it, and has lost that marker in a restore.
+  private func isForgottenCommit(_ id: TransactionID) -> Bool {
+    let hiding: [(key: String, value: TransactionEvidence)] = regions.filter { $0.value.hidden.contains(id) }
+    guard hiding.count == 1, let (region, own) = hiding.first, let origin = own.origin,
+      own.adoptedBy?[origin]?.contains(id) != true, let active,
+      active == region || regions[active]?.shown.contains(id) == true
+    else { return false }
+    return regions.values.contains { $0.shown.contains(id) && $0.adoptedBy?[origin]?.contains(id) == true }
   }
 }
