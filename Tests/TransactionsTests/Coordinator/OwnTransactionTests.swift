@@ -334,6 +334,17 @@ import Testing
     #expect(bench.state.view(of: id)?.status == .open)
   }
 
+  @Test(arguments: [0, 2]) func aDelegationFromBeforeAFailbackOpensNothing(askedInEpoch: Int) {
+    let bench = CoordinatorBench(NamespaceStanding(epoch: 2, activeRegion: "us"))
+    let terms = TransactionTerms(role: "app", openedAtMs: bench.nowMs, deadlineMs: bench.nowMs + 60_000)
+    let body = RegionQuestion.Body.add(CoordinatorBench.foreign, terms, topics: [a])
+    bench.handle(.question(7, RegionQuestion(coordinator: 0, namespace: a.namespace, epoch: askedInEpoch, body: body)))
+    bench.reply(.enrolled(destinations: ["eu"]))
+    let answers = bench.take { if case .respond(7, let answer) = $0 { answer } else { nil } }
+    #expect(answers.map { $0 == .added } == [askedInEpoch == 2])
+    #expect(bench.state.view().openCount == (askedInEpoch == 2 ? 1 : 0))
+  }
+
   @Test func withAQuorumAnIDIsUnknownOnlyIfAPeerKnowsOfNoFailover() {
     var standing = NamespaceStanding(activeRegion: "us", hasSynchronousQuorum: true)
     standing.peers = ["eu"]

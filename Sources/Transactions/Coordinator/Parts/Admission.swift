@@ -17,6 +17,8 @@ enum Admission {
       if standing.epoch < epoch || standing.isFrozen { return nil }
       guard standing.activeRegion == moment.region else { return overtaken(id, namespace) }
       if own[key] == nil {
+        // A region that was active meanwhile may have confirmed its abort.
+        guard standing.epoch == epoch else { return overtaken(id, namespace) }
         let hasEnded: Bool = journal.outcomes.applying(to: TransactionKey(id, in: namespace)) != nil
         if hasEnded || terms.deadlineMs <= moment.nowMs { return ended }
         if let message = own.makeRoom(for: terms, in: &journal) { return refused(.notAllowed, message) }
