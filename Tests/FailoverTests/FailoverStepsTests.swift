@@ -74,6 +74,13 @@ import Testing
     #expect(try calls(of: .winner, in: scene) == expected)
   }
 
+  @Test(arguments: ["eu", "us"]) func onlyAnActiveTargetGetsItsNewAddress(active: String) throws {
+    let (home, new) = (active == "eu" ? Self.inEU : MandateSketch.activeInUS, MandateSketch.address("eu-2"))
+    let trace = try StepScene(starter: .commandWithVoters, home: home, holder: "eu", address: new).play()
+    let stored = trace.actions.compactMap { if case .conclude(let next) = $0 { next.address } else { nil } }
+    #expect(stored == [active == "eu" ? new : MandateSketch.address("us")])
+  }
+
   @Test func noFailoverClaimsMoreThanItsStepsHaveShown() throws {
     var activations = 0
     for seed in UInt64(0)..<1000 {

@@ -12,6 +12,9 @@ struct StepScene: Sendable {
   var isForced = false
   var acceptsLoss = false
   var home = MandateSketch.activeInUS
+  /// The region that the votes name, if it is not the active one.
+  var holder: String?
+  var address: BrokerAddress?
   var cause = ElectionCause.silence
   var hasWitness = false
   var hasTransactions = false
@@ -45,13 +48,13 @@ struct StepScene: Sendable {
   }
 
   private func course() throws -> FailoverCourse {
-    var sketch = MandateSketch(holder: home.region ?? "us", home: home)
+    var sketch = MandateSketch(holder: holder ?? home.region ?? "us", home: home)
     sketch.policy = hasWitness ? MandateSketch.pair : MandateSketch.trio
     if starter == .winner { (sketch.holder, sketch.takeover) = ("eu", .init(cause: cause)) }
     let (vote, regions) = (try sketch.vote(), sketch.policy.regions)
     let plan = TakeoverPlan(vote.mandate)
     var (options, survey) = (FailoverCoordinator.Options(), FailoverSurvey())
-    (options.isForced, options.acceptsLoss) = (isForced, acceptsLoss)
+    (options.isForced, options.acceptsLoss, options.address) = (isForced, acceptsLoss, address)
     for name in plan?.contacts(sources: [], silent: []) ?? regions {
       if down.contains(name) { survey.unreachable[name] = "down" } else { survey.states[name] = state(name, vote) }
     }

@@ -187,7 +187,8 @@ struct FailoverSteps: Sendable {
     if options.messageIDs != nil, next.series == nil || next.sharedIDs?.setback != nil {
       next = next.noting(ids.reason)
     }
-    next = options.address.map(next.changingAddress) ?? next
+    // The address is the target's, and a restored vote can name the target although another region is active.
+    if next.region == course.target, let address = options.address { next = next.changingAddress(to: address) }
     guard course.isInPlace else { return .conclude(next) }
     home = next
     return .decide(decision(basedOn: base), in: course.target)

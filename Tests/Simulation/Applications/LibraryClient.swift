@@ -63,7 +63,9 @@ final class LibraryClient: @unchecked Sendable {
     var connection: PulsarConnection = try await connect(toOneOf: hosts)
     let asked: String = connection.address.host
     var lookup: ProtoCommandLookupTopic = .with { $0.topic = "\(topic)" }
+    var visited: [String] = []
     for _ in 0..<5 {
+      visited.append(connection.address.host)
       lookup.requestID = connection.makeID()
       let answer: ProtoCommandLookupTopicResponse = try await connection.ask(.init(lookup), lookup.requestID)
         .lookupTopicResponse
@@ -82,7 +84,7 @@ final class LibraryClient: @unchecked Sendable {
       if answer.response == .connect { return connection }
       lookup.authoritative = answer.authoritative
     }
-    throw PulsarClientError.connection("too many redirects")
+    throw PulsarClientError.connection("too many redirects: \(visited)")
   }
 
   func partitions() async throws -> Int {
