@@ -12,6 +12,8 @@ from meridian import eventually
 from object_stores import EAGER, OffloadingRegion, wait_for_rollover
 from processes import run
 
+SKIPS = "a reader that has received those skips the recovered ones"
+
 
 def cli(region, *arguments, code=0):
     return run(*arguments, "--admin-url", region.admin_url, code=code)
@@ -185,9 +187,19 @@ def test_the_offloaded_copy_restores_the_end_of_a_ledger_that_was_open(tmp_path,
         if before_adoption == "offloaded again":
             offload(region, topic)
 
-        cli(region, "ledgers", "adopt", topic)
+        assert (SKIPS in cli(region, "ledgers", "adopt", topic)) == (before_adoption != "idle")
         expected += publish(region, topic, "c", 1)
         assert consume(region, topic, b"c0") == expected
+
+
+@pytest.mark.parametrize("newer", [0, 1])
+def test_adoption_warns_of_readers_that_have_passed_the_ledgers(tmp_path, newer):
+    with tiered_topic(tmp_path) as (region, topic):
+        back_up(region)
+        publish(region, topic, "orphaned", 2)
+        restore(region)
+        publish(region, topic, "newer", newer)
+        assert (SKIPS in cli(region, "ledgers", "adopt", topic)) == bool(newer)
 
 
 def test_a_fragment_is_not_adopted_while_its_copy_is_unreadable(tmp_path):

@@ -8,6 +8,8 @@ import TopicLog
 struct ChainRepair: Sendable {
   private(set) var dropped: [LedgerID] = []
   private(set) var moved: [ArchivedLedger] = []
+  /// The moved ledgers that regain entries.
+  private(set) var extended: [LedgerID] = []
   /// Why the repair needs `--allow-loss`.
   private(set) var refusals: [String] = []
   private(set) var warnings: [String] = []
@@ -81,6 +83,7 @@ struct ChainRepair: Sendable {
         isLeading = false
       } else if let longest {
         moved.append(longest)
+        if longest.entries > ledger.entries { extended.append(ledger.id) }
         isLeading = false
       } else if let problem: String = looks.first?.report.problem {
         refusals.append("Ledger \(ledger.id) is only in tiered storage, and is unreadable: \(problem)")

@@ -159,6 +159,12 @@ struct OrphanAdoption: Sendable {
       try await give(parts, of: source)
       if let warning: String = await repeats.lateRepetition(of: parts, since: listed) { losses.append(warning) }
     }
+    let adopted: [TopicName: [LedgerID]] = Dictionary(
+      [(topic, parts.map(\.id)), (source, repair.extended)], uniquingKeysWith: +)
+    let passed: PassedLedgers = PassedLedgers(operations: operations, fences: !isDryRun)
+    for (name, ledgers) in adopted.sorted(by: { $0.key < $1.key }) {
+      if let warning: String = await passed.warning(for: name, adopted: ledgers) { losses.append(warning) }
+    }
     return Outcome(
       topic: topic.description,
       ledgers: parts.map { .init(ledgerId: $0.id, entries: $0.last + 1, length: $0.length) },

@@ -56,7 +56,9 @@ struct Restores: Sendable {
       sites.stage.tally.note("adoptions")
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region.name)
       try await commands.send("GET", AdminClient.path(of: topic) + "/stats", in: region.name)
-      if String(decoding: outcome, as: UTF8.self).contains("are stored twice") {
+      let text: String = String(decoding: outcome, as: UTF8.self)
+      if text.contains("skips the recovered ones") { workload.restartReaders(of: topic) }
+      if text.contains("stored twice") {
         try await commands.repeating { try await repairs.replace(topic.partitionedTopic, in: region.name) }
       }
     } catch let error as AdminClientError where "\(error)".contains("from the other regions instead") {
