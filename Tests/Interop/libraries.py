@@ -58,6 +58,8 @@ class LibraryApplication:
         self.log, self._stop = directory / f"{self.name}.log", directory / f"{self.name}.stop"
         self._readers = "FL" if language in ("java", "python") else ""
         self._events, self.service_url = collections.defaultdict(list), None
+        # The transactions that a failover has reported as void. The lost region may have confirmed them, or delivered a part.
+        self.void = set()
         command, variables = self._command(directory, setup, topic)
         if SHARED_NAME in setup["settings"][language]:
             command = with_hosts(command, directory, SHARED_NAME, SHARED_HOST)
@@ -85,6 +87,7 @@ class LibraryApplication:
         return text
 
     sent = property(lambda self: len(self._events["T"]))
+    transactions = property(lambda self: self._numbers("X"))
 
     @property
     def reader_repeats(self):
@@ -158,16 +161,20 @@ class LibraryApplication:
             self._await(lambda: self._numbers("T") <= self._numbers("S"), "has every receipt")
         self._await(lambda: self._numbers("B") == set.union(*map(self._numbers, "CVD")), "has ended its transactions")
         self.await_delivery()
-        self._await(lambda: self._numbers("X") == self._numbers("Y"), "has received only whole transactions")
-        assert not self._numbers("V") & self._numbers("X"), f"{self.name} has received aborted messages"
+        for one, other in ("XY", "YX"):
+            self._await_all(self._numbers(one) - self.void, other, "transaction that it has received in part")
+        received = self._numbers("X") | self._numbers("Y")
+        assert not self._numbers("V") & received, f"{self.name} has received aborted messages"
 
     def await_delivery(self):
-        for sent, received in [("S", event) for event in "R" + self._readers] + [("C", "X"), ("C", "Y")]:
-            self._await_all(self._numbers(sent), received)
+        for event in "R" + self._readers:
+            self._await_all(self._numbers("S"), event, "acknowledged message")
+        for event in "XY":
+            self._await_all(self._numbers("C") - self.void, event, "committed transaction")
 
-    def _await_all(self, numbers, event):
+    def _await_all(self, numbers, event, what):
         try:
-            self._await(lambda: numbers <= self._numbers(event), f"has event {event} for every acknowledged message")
+            self._await(lambda: numbers <= self._numbers(event), f"has event {event} for every {what}")
         except AssertionError as error:
             raise AssertionError(f"{error}; missing: {sorted(numbers - self._numbers(event))}") from None
 

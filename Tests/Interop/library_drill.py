@@ -236,8 +236,22 @@ class LibraryDrill(contextlib.ExitStack):
             # Without a quorum, the messages that a lost region had not replicated are published twice.
             assert not (self.is_automatic and one.reader_repeats), one
             self._check_route(one)
+            if one.void:
+                self._check_void(one)
             one.kill()
             self.applications.remove(one)
+
+    def _check_void(self, java):
+        """The active region shows no part of a void transaction, and both parts of every other one."""
+        (active,) = (site for site in (self.us, self.eu) if site.is_active())
+        for topic in (f"{NAMESPACE}/{java.name}-{side}" for side in ("debits", "credits")):
+
+            def shows_the_others(topic=topic):
+                shown = set(map(int, active.cli("consume", topic, "--from=earliest", "--timeout=1s").split()))
+                assert shown == java.transactions - java.void, f"{topic}: {shown ^ java.transactions}, {java.void}"
+                return True
+
+            eventually(shows_the_others, TIMEOUT, 1)
 
     def _check_route(self, application):
         """Each library logs where it connects. Lookups name the brokers, but never a public address."""
@@ -277,6 +291,20 @@ class LibraryDrill(contextlib.ExitStack):
 
     def move(self, to):
         self.cli("failover run", f"--to={to.name} --yes")
+
+    def bring_back(self, lost):
+        """Without a quorum, its last messages arrive only now, and its newest transactions can be void."""
+        lost.launch()
+
+        def is_decided():
+            return "openTransactions" not in json.loads(self.cli("failover divergence", "--json"))
+
+        eventually(is_decided, TIMEOUT, 1, "every transaction has a verdict")
+        export = self.directory / "divergence.jsonl"
+        self.cli("failover divergence", f"--export={export}")
+        void = [line for line in map(json.loads, export.read_text().splitlines()) if "transaction" in line]
+        for one in self.applications:
+            one.void = {int(line["payload"]) for line in void if f"/{one.name}-" in line["topic"]}
 
     def await_standby(self, standby):
         """Waits until the region could take over without a loss."""

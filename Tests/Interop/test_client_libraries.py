@@ -40,8 +40,7 @@ def run_quick_steps(drill, us, eu):
     if not drill.is_shared:
         stop_proxy(drill, eu, PROXIES[1])
     lose(drill, eu, us)
-    # Without a quorum, the last messages of the lost region arrive when it returns.
-    eu.launch()
+    drill.bring_back(eu)
 
 
 def run_all_steps(drill, us, eu):
@@ -76,8 +75,7 @@ def run_all_steps(drill, us, eu):
     with drill.step("start while a region is down", us):
         drill.start_applications(us)
     if not drill.is_automatic:
-        # Without a quorum, the last messages of the lost region arrive when it returns.
-        eu.launch()
+        drill.bring_back(eu)
 
 
 @contextlib.contextmanager
