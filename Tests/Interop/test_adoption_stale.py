@@ -12,7 +12,7 @@ from meridian import eventually
 from object_stores import EAGER, OffloadingRegion, wait_for_rollover
 from processes import run
 
-SKIPS = "a reader that has received those skips the recovered ones"
+SKIPS = "readers that have received newer messages skip the recovered ones"
 
 
 def cli(region, *arguments, code=0):
@@ -278,6 +278,30 @@ def test_a_coordinator_starts_without_a_ledger_that_was_deleted(tmp_path, is_fra
         collect_elsewhere() if is_fragment else collect(region)
         restore(region)
         assert commit(b"after") == [b"before", b"after"]
+
+
+def test_a_commit_stays_whole_if_its_marker_is_adopted_into_another_topic(tmp_path):
+    source, target = (f"persistent://public/default/{name}" for name in ("source", "target"))
+    with OffloadingRegion(tmp_path, transactionCoordinatorEnabled=True) as region:
+
+        def connect():
+            return contextlib.closing(frames.Client(region.pulsar_port))
+
+        region.start()
+        region.admin("PUT", "persistent/public/default/source/subscription/s")
+        with connect() as client:
+            transaction = client.begin(source, b"before", timeout_ms=600_000)
+        back_up(region)
+        with connect() as client:
+            assert (client.send(source, b"after", transaction, sequence=50), client.commit(transaction)) == (None, None)
+        restore(region)
+        eventually(lambda: source in cli(region, "ledgers", "orphaned", "--json"))
+
+        outcome = json.loads(cli(region, "ledgers", "adopt", target, "--of", source, "--json"))
+        assert outcome["correctedTopics"] == [source]
+        assert [warning.endswith(source) for warning in outcome["warnings"] if SKIPS in warning] == [True]
+        with connect() as client:
+            assert [client.visible(topic) for topic in (source, target)] == [[b"before"], [b"after"]]
 
 
 def test_adoption_warns_of_unconfirmed_commits_once_another_topic_has_trimmed(tmp_path):

@@ -9,8 +9,8 @@ import Transactions
   private let id = TransactionID(coordinator: 0, number: 1)
 
   /// Each word is a topic, in capitals for an orphaned ledger, and then `m` for a message, `c` for a commit or `a` for an abort.
-  private func trail(_ script: String, isImmediate: Bool = true) -> TransactionTrail {
-    var trail = TransactionTrail()
+  private func trail(_ script: String, isImmediate: Bool = true, donor: String? = nil) -> TransactionTrail {
+    var trail = TransactionTrail(donor: donor.map { Name($0) })
     for (time, word) in script.split(separator: " ").enumerated() {
       let marker = TransactionRecord.Marker(
         outcome: word.last == "c" ? .committed : .aborted, isImmediate: isImmediate, participants: [:], entries: 1,
@@ -32,6 +32,13 @@ import Transactions
 
   @Test func aTopicWithoutOrphansIsCorrectedToo() {
     #expect(trail("Xm ym zm Xc zc").logs(toCorrectTo: .committed) == [Name("y")])
+  }
+
+  @Test(arguments: [("xm Xm Xc", true), ("xm Xc xa", true), ("Xm Xc", false)])
+  func aTopicThatGivesItsMarkerAwayIsCorrected(script: String, keepsEntries: Bool) {
+    let split = trail(script, donor: "x")
+    #expect(split.verdict(on: id, nowMs: 5000)?.outcome == (keepsEntries ? .committed : nil))
+    #expect(split.logs(toCorrectTo: .committed) == (keepsEntries ? [Name("x")] : []))
   }
 
   @Test func aCommittedPartWithoutItsBeginMayHaveBeenTrimmed() {

@@ -24,6 +24,7 @@ struct AdoptionSurvey: Sendable {
   private let log: Name
   private let archive: ArchiveSearch?
   private let addsLedgers: Bool
+  private let isDonor: Bool
   private let startedAtMs: Int64 = WallClock.nowMs()
   private var trails: [TransactionID: TransactionTrail] = [:]
   private var verdicts: [AdoptionVerdict] = []
@@ -39,11 +40,12 @@ struct AdoptionSurvey: Sendable {
   private(set) var schemaUses: [LedgerID: SchemaReuse.Uses] = [:]
 
   /// - Parameter chosen: the ledgers to adopt. Without any, the transactions of the topic's present log are decided.
+  /// - Parameter isDonor: whether they go to another topic.
   init(
     of topic: TopicName, adopting chosen: [OrphanSearch.Found], among all: [OrphanSearch.Found],
-    _ operations: LedgerOperator, archive: ArchiveSearch?
+    _ operations: LedgerOperator, archive: ArchiveSearch?, isDonor: Bool
   ) async throws {
-    (self.archive, addsLedgers) = (archive, !chosen.isEmpty)
+    (self.archive, addsLedgers, self.isDonor) = (archive, !chosen.isEmpty, isDonor)
     (self.operations, log) = (operations, Name(topic.storagePath))
     let record: MetadataRecord? = try await operations.metadata.get(TopicLog.Outline.root + topic.storagePath)
     var own: [Source] = try record.map { Self.sources(of: try TopicLog.Outline($0)) } ?? []
@@ -247,6 +249,7 @@ struct AdoptionSurvey: Sendable {
     let entry: TransactionTrail.Entry = TransactionTrail.Entry(
       record, isLocal: broker.origin == nil, storedAtMs: broker.brokerTimestampMs ?? 0,
       epoch: broker.isAtomic ? broker.publishEpoch : nil)
-    trails[id, default: TransactionTrail()].add(entry, of: source.log, in: source.place)
+    let donor: Name? = isDonor ? log : nil
+    trails[id, default: TransactionTrail(donor: donor)].add(entry, of: source.log, in: source.place)
   }
 }

@@ -110,7 +110,7 @@ struct OrphanAdoption: Sendable {
         409, losses.prefix(10).joined(separator: ". ") + "\(more). Add --allow-loss to continue without those messages")
     }
     let survey: AdoptionSurvey = try await AdoptionSurvey(
-      of: source, adopting: chosen, among: all, operations, archive: search.archive)
+      of: source, adopting: chosen, among: all, operations, archive: search.archive, isDonor: source != topic)
     let reuse: SchemaReuse = try await schemaReuse(in: survey, chosen, of: source)
     if reuse.hasFreeNumbers, !isDryRun { try await RestoreMark.renew(in: operations.metadata) }
     guard !chosen.isEmpty || !survey.correctedTopics.isEmpty || !repair.isEmpty else {
@@ -159,12 +159,9 @@ struct OrphanAdoption: Sendable {
       try await give(parts, of: source)
       if let warning: String = await repeats.lateRepetition(of: parts, since: listed) { losses.append(warning) }
     }
-    let adopted: [TopicName: [LedgerID]] = Dictionary(
-      [(topic, parts.map(\.id)), (source, repair.extended)], uniquingKeysWith: +)
-    let passed: PassedLedgers = PassedLedgers(operations: operations, fences: !isDryRun)
-    for (name, ledgers) in adopted.sorted(by: { $0.key < $1.key }) {
-      if let warning: String = await passed.warning(for: name, adopted: ledgers) { losses.append(warning) }
-    }
+    losses += await PassedLedgers(operations: operations, fences: !isDryRun).warnings(
+      adopted: Dictionary([(topic, parts.map(\.id)), (source, repair.extended)], uniquingKeysWith: +),
+      corrected: survey.correctedTopics)
     return Outcome(
       topic: topic.description,
       ledgers: parts.map { .init(ledgerId: $0.id, entries: $0.last + 1, length: $0.length) },

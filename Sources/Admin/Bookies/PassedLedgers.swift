@@ -9,12 +9,21 @@ struct PassedLedgers: Sendable {
   /// Whether to close an open ledger, without which its newest entry cannot be read.
   let fences: Bool
 
-  /// - Parameter adopted: the ledgers that are new in the topic, or have become longer.
-  func warning(for topic: TopicName, adopted: [LedgerID]) async -> String? {
+  /// - Parameters:
+  ///   - adopted: the ledgers that are new in each topic, or have become longer.
+  ///   - corrected: the topics that may have hidden a committed transaction.
+  func warnings(adopted: [TopicName: [LedgerID]], corrected: [String]) async -> [String] {
+    var topics: Set<String> = Set(corrected)
     // It also warns if the check fails.
-    guard (try? await hasEntries(after: adopted, in: topic)) != false else { return nil }
-    return "\(topic) has newer messages, and a reader that has received those skips the recovered ones: restart it "
-      + "from a time before the backup of the metadata"
+    for (topic, ledgers) in adopted.sorted(by: { $0.key < $1.key })
+    where (try? await hasEntries(after: ledgers, in: topic)) != false {
+      topics.insert(topic.description)
+    }
+    guard !topics.isEmpty else { return [] }
+    return [
+      "readers that have received newer messages skip the recovered ones, so restart them from a time before the metadata's "
+        + "backup and the transactions that were open then: \(topics.sorted().joined(separator: ", "))"
+    ]
   }
 
   private func hasEntries(after adopted: [LedgerID], in topic: TopicName) async throws -> Bool {

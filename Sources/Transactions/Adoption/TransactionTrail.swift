@@ -40,8 +40,13 @@ package struct TransactionTrail: Sendable {
   private var hasLocalMessages: Bool = false
   private var openedAtMs: Int64?
   private var lastStoredAtMs: Int64 = 0
+  /// The log whose orphaned ledgers go to another topic, so that it never gets their markers.
+  private let donor: Name?
 
-  package init() {}
+  package init(donor: Name? = nil) { self.donor = donor }
+
+  /// Whether the donor keeps some entries, and gives the others away.
+  private var isSplit: Bool { donor.flatMap { parts[$0] }.map { $0.isListed && $0.isOrphaned } ?? false }
 
   package mutating func add(_ entry: Entry, of log: Name, in place: Place) {
     var part: Part = parts[log] ?? Part()
@@ -78,8 +83,10 @@ package struct TransactionTrail: Sendable {
     // A commit after the restore stands, unless it would show messages that only the lost abort knew.
     if let abortedAtMs, abortedAtMs < commit.atMs, hasLostMessages { return AdoptionVerdict(id, .aborted, atMs: nowMs) }
     // A marker that is not immediate loses to what the coordinator has said while it was missing.
-    guard parts.values.contains(where: { !$0.hasCommit || $0.hasAbort || !isImmediate && $0.isListed && $0.isOrphaned })
-    else { return nil }
+    let differs: Bool = parts.values.contains {
+      !$0.hasCommit || $0.hasAbort || !isImmediate && $0.isListed && $0.isOrphaned
+    }
+    guard differs || isSplit else { return nil }
     var verdict: AdoptionVerdict = AdoptionVerdict(id, .committed, atMs: nowMs)
     if !isImmediate { verdict.epoch = commit.epoch }
     return verdict
@@ -87,8 +94,10 @@ package struct TransactionTrail: Sendable {
 
   /// The logs that have their whole part already, and may have ended it in another way.
   package func logs(toCorrectTo outcome: TransactionOutcome) -> [Name] {
-    parts.filter { !$1.isOrphaned && !(outcome == .committed && isImmediate && $1.hasCommit && !$1.hasAbort) }.map(
-      \.key)
+    parts.filter { log, part in
+      guard !part.isOrphaned else { return log == donor && isSplit }
+      return !(outcome == .committed && isImmediate && part.hasCommit && !part.hasAbort)
+    }.map(\.key)
   }
 
   /// Where a committed part begins, if no ledger has that entry, and the log may have deleted it as aborted.

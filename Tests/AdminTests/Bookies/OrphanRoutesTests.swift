@@ -417,7 +417,7 @@ struct OrphanRoutesTests {
       ).run(of: TopicName(Self.topic), only: nil)
       #expect(outcome.ledgers.map(\.entries) == [isCopy ? 4 : 3])
       #expect(outcome.warnings.count == 2 && outcome.warnings[0].contains("resent \(isCopy ? 2 : 1) of these"))
-      #expect(outcome.warnings.last?.contains("skips the recovered ones") == true)
+      #expect(outcome.warnings.last?.contains("skip the recovered ones") == true)
     }
   }
 

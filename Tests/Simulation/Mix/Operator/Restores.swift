@@ -8,6 +8,10 @@ import Statistics
 
 /// The manual's procedures for restoring a region's disks, its metadata, or one topic.
 struct Restores: Sendable {
+  private struct Adoption: Decodable {
+    let warnings: [String]
+  }
+
   let sites: Deployment
   let judge: Judge
   let commands: Commands
@@ -56,9 +60,12 @@ struct Restores: Sendable {
       sites.stage.tally.note("adoptions")
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region.name)
       try await commands.send("GET", AdminClient.path(of: topic) + "/stats", in: region.name)
-      let text: String = String(decoding: outcome, as: UTF8.self)
-      if text.contains("skips the recovered ones") { workload.restartReaders(of: topic) }
-      if text.contains("stored twice") {
+      let warnings: [String] = try PolicyJSON.decode(Adoption.self, from: outcome, what: "an adoption").warnings
+      let passed: [Substring] = warnings.filter { $0.contains("skip the recovered ones") }.flatMap {
+        $0.split { $0 == " " || $0 == "," }
+      }
+      for topic in workload.topics where passed.contains("\(topic)") { workload.restartReaders(of: topic) }
+      if warnings.contains(where: { $0.contains("stored twice") }) {
         try await commands.repeating { try await repairs.replace(topic.partitionedTopic, in: region.name) }
       }
     } catch let error as AdminClientError where "\(error)".contains("from the other regions instead") {
