@@ -11,6 +11,7 @@ import transaction_frames as frames
 from meridian import eventually
 from object_stores import EAGER, OffloadingRegion, wait_for_rollover
 from processes import run
+from sites import Sites
 
 SKIPS = "readers that have received newer messages skip the recovered ones"
 
@@ -302,6 +303,39 @@ def test_a_commit_stays_whole_if_its_marker_is_adopted_into_another_topic(tmp_pa
         assert [warning.endswith(source) for warning in outcome["warnings"] if SKIPS in warning] == [True]
         with connect() as client:
             assert [client.visible(topic) for topic in (source, target)] == [[b"before"], [b"after"]]
+
+
+def test_a_standby_that_missed_a_commit_without_a_marker_is_reported(tmp_path):
+    topic = "persistent://acme/orders/source"
+    with Sites(tmp_path, transactionCoordinatorEnabled=True) as sites:
+        us, eu = sites.all
+
+        def connect(site):
+            return contextlib.closing(frames.Client(site.pulsar_port, site.token("admin")))
+
+        def entries(site):
+            return site.admin("GET", "persistent/acme/orders/source/internalStats")["numberOfEntries"]
+
+        sites.run("replication", "enable", "acme/orders", "--regions=us,eu", "--retention=1d", "--subscriptions")
+        sites.run("failover", "run", "acme/orders", "--to=us", "--yes")
+        with connect(us) as client:
+            transaction = client.begin(topic, b"committed", timeout_ms=600_000)
+        eventually(lambda: entries(eu) == entries(us))
+        back_up(us)
+        eu.stop()
+        with connect(us) as client:
+            assert client.commit(transaction) is None
+        restore(us)
+        eu.start()
+        eventually(lambda: topic in sites.run("ledgers", "orphaned", "--json", "--context=us"))
+
+        assert "a standby may hide" in sites.run("ledgers", "adopt", f"{topic}-2", "--of", topic, "--context=us")
+        repair = f"replication refill {topic} --region eu --replace"
+        eventually(lambda: repair in sites.run("lag", code=None), within=60)
+        sites.run(*repair.split(), "--yes")
+        sites.run("failover", "run", "acme/orders", "--to=eu", "--yes", "--wait-for-clients=0s")
+        with connect(eu) as client:
+            assert client.visible(topic) == [b"committed"]
 
 
 def test_adoption_warns_of_unconfirmed_commits_once_another_topic_has_trimmed(tmp_path):

@@ -41,6 +41,11 @@ import Transactions
     #expect(split.logs(toCorrectTo: .committed) == (keepsEntries ? [Name("x")] : []))
   }
 
+  @Test func aStandbyNeedsAMarkerInEveryTopic() {
+    let trails = [trail("Xm ym Xc"), trail("xm Xc", donor: "x"), trail("xm Xc xa"), trail("Xm ym")]
+    #expect(trails.map { $0.logsAtRiskInStandbys.sorted().map(\.text) } == [["x", "y"], ["x"], [], []])
+  }
+
   @Test func aCommittedPartWithoutItsBeginMayHaveBeenTrimmed() {
     let starts = ["Xc", "Yc xa", "xc", "xa"].map { trail($0).missingStart(in: Name("x")) }
     #expect(starts == [Position.earliest, Position.earliest, nil, nil])
@@ -51,6 +56,10 @@ import Transactions
   }
 
   @Test func aCommitInProgressIsLeftToItsCoordinator() { #expect(trail("xm ym xc").verdict(on: id, nowMs: 10) == nil) }
+
+  @Test func aLostCommitIsNotInProgressWhateverTheClockSays() {
+    #expect(trail("xm ym Xc").verdict(on: id, nowMs: 0)?.outcome == .committed)
+  }
 
   @Test func aCommitThatWaitedForAQuorumYieldsToAFailover() {
     #expect(trail("Xm Ym Xc", isImmediate: false).verdict(on: id, nowMs: 5000)?.epoch == 3)

@@ -105,8 +105,24 @@ struct AdoptionSurvey: Sendable {
     return losses
   }
 
+  var warnings: [String] { unconfirmedCommits + standbyWarnings }
+
+  /// A verdict is not replicated.
+  private var standbyWarnings: [String] {
+    let logs: [Name] = newVerdicts.filter { $0.outcome == .committed }.flatMap {
+      trails[$0.id]?.logsAtRiskInStandbys ?? []
+    }
+    let topics: [String] = Set(logs).sorted().compactMap { OrphanSearch.topic(ofLog: $0.text) }
+    guard !topics.isEmpty else { return [] }
+    return [
+      "a standby may hide transactions that are committed here. After the last adoption, run `meridian verify`, and if it "
+        + "lists void transactions, `meridian replication refill TOPIC --region REGION --replace` for these topics: "
+        + topics.joined(separator: ", ")
+    ]
+  }
+
   /// A part that was aborted and trimmed leaves no trace, and only the application knows which commits were in progress.
-  var warnings: [String] {
+  private var unconfirmedCommits: [String] {
     guard hasCommit, hasTrimmedNeighbor else { return [] }
     return [
       "Check the results of any commit that was not confirmed when the metadata was lost: "

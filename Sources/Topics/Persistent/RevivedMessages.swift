@@ -11,15 +11,17 @@ struct RevivedMessages: Equatable, Sendable {
   var starts: [Position] = []
   /// Those of them that replicators skip while they are hidden.
   var unreplicated: [Position] = []
+  /// The same for atomic transactions that are committed without a marker, which no standby can then follow.
+  var unmarked: [Position] = []
 
   /// Moves subscriptions, replicators and compaction back, durably. It may be repeated as long as the topic has not served since.
   func rewindCursors(of log: TopicLog, local: OriginKey, order: CompactionOrder) async throws {
-    guard let first: Position = starts.min() else { return }
+    guard !starts.isEmpty || !unmarked.isEmpty else { return }
     let changed: [TopicCursor] = await log.eventLoop.perform {
       let durable: [TopicCursor] = log.cursors.values.filter(\.isDurable).sorted { Name($0.name) < Name($1.name) }
       return durable.filter { cursor in
-        cursor.name == CompactionCursor.name
-          ? CompactionCursor.reopen(cursor, of: log, at: first, order: order) : self.rewind(cursor, log, local: local)
+        guard cursor.name == CompactionCursor.name else { return self.rewind(cursor, log, local: local) }
+        return self.starts.min().map { CompactionCursor.reopen(cursor, of: log, at: $0, order: order) } ?? false
       }
     }
     for cursor in changed { try await cursor.flush() }
@@ -39,10 +41,11 @@ struct RevivedMessages: Equatable, Sendable {
     // A watermark in a lost ledger was reached before the restore, when nothing was hidden.
     var delivered: Position = cursor.properties[.orphanedLedger, .orphanedEntry] ?? .earliest
     if log.adoptionTimes[stored.ledgerID] != nil { delivered = max(delivered, stored) }
-    let skipped: [Position] = unreplicated.filter { $0 > delivered && $0 != stored }
+    let uncommitted: [Position] = unmarked.filter { $0 > delivered }
+    let skipped: [Position] = unreplicated.filter { $0 > delivered && $0 != stored } + uncommitted
     guard let first: Position = skipped.min(), let last: Position = skipped.max() else { return false }
-    if stored > first {
-      // The region has newer entries already, so the replicator records a gap.
+    if stored > first || !uncommitted.isEmpty {
+      // The region has newer entries already, or has these without their commit, so the replicator records a gap.
       let range = AdoptedRange(firstLedger: first.ledgerID, lastLedger: first.ledgerID - 1, lastLocal: last)
       range.write(into: &cursor.properties)
     } else if first < next {

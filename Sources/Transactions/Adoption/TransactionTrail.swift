@@ -36,6 +36,7 @@ package struct TransactionTrail: Sendable {
   private var abortedAtMs: Int64?
   private var isImmediate: Bool = false
   private var hasLostMessages: Bool = false
+  private var hasLostCommit: Bool = false
   private var hasLostAbort: Bool = false
   private var hasLocalMessages: Bool = false
   private var openedAtMs: Int64?
@@ -57,6 +58,7 @@ package struct TransactionTrail: Sendable {
     case .begin(let begin)?, .resume(let begin)?: (openedAtMs, part.hasBegin) = (begin.openedAtMs, true)
     case .marker(let marker)? where entry.isLocal && marker.outcome == .committed:
       (part.hasCommit, isImmediate) = (true, isImmediate || marker.isImmediate)
+      if place != .listed { hasLostCommit = true }
       if entry.storedAtMs < commit?.atMs ?? .max { commit = (entry.storedAtMs, entry.epoch) }
     case .marker? where entry.isLocal:
       (part.hasAbort, abortedAtMs) = (true, min(abortedAtMs ?? .max, entry.storedAtMs))
@@ -79,7 +81,7 @@ package struct TransactionTrail: Sendable {
   /// Nil if each topic reaches the same outcome by itself.
   /// - Parameter nowMs: when the reading began. The markers of a later commit may still be on their way.
   package func verdict(on id: TransactionID, nowMs: Int64) -> AdoptionVerdict? {
-    guard let commit, commit.atMs < nowMs - 1000 || hasLostMessages else { return nil }
+    guard let commit, commit.atMs < nowMs - 1000 || hasLostMessages || hasLostCommit else { return nil }
     // A commit after the restore stands, unless it would show messages that only the lost abort knew.
     if let abortedAtMs, abortedAtMs < commit.atMs, hasLostMessages { return AdoptionVerdict(id, .aborted, atMs: nowMs) }
     // A marker that is not immediate loses to what the coordinator has said while it was missing.
@@ -106,6 +108,11 @@ package struct TransactionTrail: Sendable {
       return nil
     }
     return part.first
+  }
+
+  /// The logs in which a standby can hide the commit, because it waits for a marker that one of them does not have.
+  package var logsAtRiskInStandbys: [Name] {
+    commit?.epoch != nil && (isSplit || parts.values.contains { !$0.hasCommit }) ? Array(parts.keys) : []
   }
 
   /// The logs that must adopt ledgers before a commit is whole.

@@ -15,6 +15,7 @@ struct AdoptedTransactions: Sendable {
     /// Its first message in each ledger.
     var starts: [Position] = []
     var isReplicatedAfterCommit: Bool = false
+    var isReplicatedAtOnce: Bool = false
     var lastAbort: Position?
     /// Has only the intents that this region wrote.
     var acknowledgements: OpenPart?
@@ -48,6 +49,7 @@ struct AdoptedTransactions: Sendable {
     if !entry.isRecord, trace.lastLedger != position.ledgerID {
       trace.starts.append(position)
       if entry.origin == nil, !entry.isAtomic { trace.isReplicatedAfterCommit = true }
+      if entry.origin == nil, entry.isAtomic { trace.isReplicatedAtOnce = true }
     }
     if case .record(.intent) = entry.content, entry.origin == nil {
       if trace.acknowledgements == nil { trace.acknowledgements = OpenPart(for: entry, at: place) }
@@ -78,7 +80,11 @@ struct AdoptedTransactions: Sendable {
     for (id, trace) in traces.sorted(by: { $0.key < $1.key }) where trace.outcome == .committed {
       let isAbortReplayed: Bool = trace.lastAbort.map { $0 > snapshot } ?? false
       // An abort that follows a marker writes no entry, so only a snapshot would have it.
-      guard buffer.aborted.contains(id) || isAbortReplayed || buffer.open[id]?.marker != nil else { continue }
+      let mayBeHidden: Bool = buffer.aborted.contains(id) || isAbortReplayed || buffer.open[id]?.marker != nil
+      if trace.isReplicatedAtOnce, !trace.hasCommitMarker, mayBeHidden || buffer.open[id] != nil {
+        revived.unmarked += trace.starts
+      }
+      guard mayBeHidden else { continue }
       revived.starts += trace.starts
       if trace.isReplicatedAfterCommit { revived.unreplicated += trace.starts }
     }
