@@ -305,37 +305,65 @@ def test_a_commit_stays_whole_if_its_marker_is_adopted_into_another_topic(tmp_pa
             assert [client.visible(topic) for topic in (source, target)] == [[b"before"], [b"after"]]
 
 
-def test_a_standby_that_missed_a_commit_without_a_marker_is_reported(tmp_path):
-    topic = "persistent://acme/orders/source"
+@contextlib.contextmanager
+def commit_missed_by_the_standby(tmp_path, *topics):
+    """Restores us to before a commit that eu has not got, and leaves eu stopped."""
     with Sites(tmp_path, transactionCoordinatorEnabled=True) as sites:
         us, eu = sites.all
 
-        def connect(site):
-            return contextlib.closing(frames.Client(site.pulsar_port, site.token("admin")))
-
         def entries(site):
-            return site.admin("GET", "persistent/acme/orders/source/internalStats")["numberOfEntries"]
+            paths = [f"{topic.replace(':/', '')}/internalStats" for topic in topics]
+            return [site.admin("GET", path)["numberOfEntries"] for path in paths]
 
         sites.run("replication", "enable", "acme/orders", "--regions=us,eu", "--retention=1d", "--subscriptions")
         sites.run("failover", "run", "acme/orders", "--to=us", "--yes")
-        with connect(us) as client:
-            transaction = client.begin(topic, b"committed", timeout_ms=600_000)
+        with as_admin(us) as client:
+            transaction = client.open(600_000)
+            for topic in topics:
+                client.producer(topic)
+                assert (client.add(transaction, topic), client.send(topic, b"committed", transaction)) == (None, None)
         eventually(lambda: entries(eu) == entries(us))
         back_up(us)
         eu.stop()
-        with connect(us) as client:
+        with as_admin(us) as client:
             assert client.commit(transaction) is None
         restore(us)
-        eu.start()
-        eventually(lambda: topic in sites.run("ledgers", "orphaned", "--json", "--context=us"))
+        eventually(lambda: all(topic in sites.run("ledgers", "orphaned", "--json", "--context=us") for topic in topics))
+        yield sites, transaction
 
-        assert "a standby may hide" in sites.run("ledgers", "adopt", f"{topic}-2", "--of", topic, "--context=us")
-        repair = f"replication refill {topic} --region eu --replace"
-        eventually(lambda: repair in sites.run("lag", code=None), within=60)
-        sites.run(*repair.split(), "--yes")
-        sites.run("failover", "run", "acme/orders", "--to=eu", "--yes", "--wait-for-clients=0s")
-        with connect(eu) as client:
-            assert client.visible(topic) == [b"committed"]
+
+def as_admin(site):
+    return contextlib.closing(frames.Client(site.pulsar_port, site.token("admin")))
+
+
+def follow_lag_and_fail_over(sites, *topics):
+    eu = sites.all[1]
+    eu.start()
+    for topic in topics:
+        eventually(lambda topic=topic: f"{topic}  after" in sites.run("lag", code=None), within=60)
+        sites.run("replication", "refill", topic, "--region=eu", "--replace", "--yes")
+    sites.run("failover", "run", "acme/orders", "--to=eu", "--yes", "--wait-for-clients=0s")
+    with as_admin(eu) as client:
+        return [client.visible(topic) for topic in topics]
+
+
+def test_a_standby_that_missed_a_commit_without_a_marker_is_reported(tmp_path):
+    topic = "persistent://acme/orders/source"
+    with commit_missed_by_the_standby(tmp_path, topic) as (sites, _):
+        adopt = ("ledgers", "adopt", f"{topic}-2", "--of", topic, "--context=us")
+        assert "would split 1 committed transaction " in sites.run(*adopt, code=1)
+        assert "a standby may hide" in sites.run(*adopt, "--allow-loss")
+        assert follow_lag_and_fail_over(sites, topic) == [[b"committed"]]
+
+
+def test_a_standby_that_missed_a_commit_which_was_aborted_after_the_restore_is_reported(tmp_path):
+    topics = [f"persistent://acme/orders/{name}" for name in ("first", "second")]
+    with commit_missed_by_the_standby(tmp_path, *topics) as (sites, transaction):
+        with as_admin(sites.all[0]) as client:
+            assert client.abort(transaction) is None
+        printed = [sites.run("ledgers", "adopt", topic, "--context=us") for topic in topics]
+        assert f"for all of these topics: {', '.join(topics)}" in printed[0]
+        assert follow_lag_and_fail_over(sites, *topics) == [[b"committed"]] * 2
 
 
 def test_adoption_warns_of_unconfirmed_commits_once_another_topic_has_trimmed(tmp_path):

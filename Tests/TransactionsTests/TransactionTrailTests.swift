@@ -41,9 +41,10 @@ import Transactions
     #expect(split.logs(toCorrectTo: .committed) == (keepsEntries ? [Name("x")] : []))
   }
 
-  @Test func aStandbyNeedsAMarkerInEveryTopic() {
-    let trails = [trail("Xm ym Xc"), trail("xm Xc", donor: "x"), trail("xm Xc xa"), trail("Xm ym")]
-    #expect(trails.map { $0.logsAtRiskInStandbys.sorted().map(\.text) } == [["x", "y"], ["x"], [], []])
+  @Test func aStandbyNeedsACommitAndNoAbortInEveryTopic() {
+    let trails = ["Xm ym Xc", "xm Ym Xc Yc xa", "xm Xc", "Xm ym"].map { trail($0) } + [trail("xm Xc", donor: "x")]
+    #expect(trails.map { $0.logsAtRiskInStandbys.sorted().map(\.text) } == [["x", "y"], ["x", "y"], [], [], ["x"]])
+    #expect(trails.map(\.splitsReplicatedCommit) == [false, false, false, false, true])
   }
 
   @Test func aCommittedPartWithoutItsBeginMayHaveBeenTrimmed() {

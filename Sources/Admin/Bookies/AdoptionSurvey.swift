@@ -70,7 +70,18 @@ struct AdoptionSurvey: Sendable {
     try await decide()
   }
 
-  var refusal: String? {
+  var refusals: [String] { [unknownOutcomes, splitCommits].compactMap { $0 } }
+
+  /// The topic then lacks entries that a standby has, and its repair from there replaces the commit with the standby's abort.
+  private var splitCommits: String? {
+    let count: Int = newVerdicts.count { $0.outcome == .committed && trails[$0.id]?.splitsReplicatedCommit == true }
+    guard count > 0 else { return nil }
+    return
+      "--of would split \(count) committed transaction\(count == 1 ? "" : "s") between two topics, and a failover or a repair from "
+      + "a standby could then lose the first part. Adopt the ledgers into their own topic, or add --allow-loss"
+  }
+
+  private var unknownOutcomes: String? {
     guard !unknown.isEmpty,
       let (source, reason) = unreadable.max(by: { $0.source.closedAtMs ?? .max < $1.source.closedAtMs ?? .max })
     else { return nil }
@@ -115,8 +126,8 @@ struct AdoptionSurvey: Sendable {
     let topics: [String] = Set(logs).sorted().compactMap { OrphanSearch.topic(ofLog: $0.text) }
     guard !topics.isEmpty else { return [] }
     return [
-      "a standby may hide transactions that are committed here. After the last adoption, run `meridian verify`, and if it "
-        + "lists void transactions, `meridian replication refill TOPIC --region REGION --replace` for these topics: "
+      "a standby may hide transactions that are committed here. After the last adoption, run `meridian verify`. Unless its "
+        + "verdict is EQUAL, run `meridian replication refill TOPIC --region STANDBY --replace` for all of these topics: "
         + topics.joined(separator: ", ")
     ]
   }

@@ -119,7 +119,7 @@ struct OrphanAdoption: Sendable {
     }
     if !allowsLoss {
       let forView: String? = try await viewRefusal(chosen, of: source)
-      let refusals: [String] = [survey.refusal, forView, reuse.refusal(adopting: source)].compactMap { $0 }
+      let refusals: [String] = survey.refusals + [forView, reuse.refusal(adopting: source)].compactMap { $0 }
       guard refusals.isEmpty else { throw AdminFailure(409, refusals.joined(separator: ". ")) }
     }
     var parts: [Part] = []

@@ -98,7 +98,7 @@ enum OrphanVerbs {
     @Option(help: "Name of the subscription created to retain the adopted messages.") var subscription = "adopted"
     @Flag(
       help:
-        "Continue even if an unreadable ledger may have a transaction's commit. Such transactions are aborted and listed. Also continue if ledgers are missing, partly deleted or unreadable in tiered storage, a schema version was reused, or the compacted view would lack keys."
+        "Continue even if an unreadable ledger may have a transaction's commit. Such transactions are aborted and listed. Also continue if ledgers are missing, partly deleted or unreadable in tiered storage, a schema version was reused, the compacted view would lack keys, or --of would split a replicated transaction."
     )
     var allowLoss: Bool = false
     @Flag(help: "Run all checks without changing anything.") var dryRun = false

@@ -13,6 +13,11 @@ package struct AdoptedRange: Equatable, Sendable {
     (self.firstLedger, self.lastLedger, self.lastLocal) = (firstLedger, lastLedger, lastLocal)
   }
 
+  /// Entries that are a gap whatever the region's watermark is.
+  init(certainGapFrom first: Position, through last: Position) {
+    self.init(firstLedger: first.ledgerID, lastLedger: .min, lastLocal: last)
+  }
+
   package init?(properties: [String: Int64]) {
     guard let first = properties[.adoptedFirst], let last = properties[.adoptedLast],
       let local = properties[.adoptedLedger, .adoptedEntry]
@@ -42,7 +47,7 @@ package struct AdoptedRange: Equatable, Sendable {
   package func gap(at watermark: Position, nowMs: Int64) -> ReplicationGap? {
     guard watermark.ledgerID > lastLedger else { return nil }
     return ReplicationGap(
-      from: Position(ledgerID: firstLedger, entryID: -1), through: min(lastLocal, watermark), recordedAtMs: nowMs,
-      reason: .lost)
+      from: Position(ledgerID: firstLedger, entryID: -1),
+      through: lastLedger == .min ? lastLocal : min(lastLocal, watermark), recordedAtMs: nowMs, reason: .lost)
   }
 }

@@ -110,10 +110,13 @@ package struct TransactionTrail: Sendable {
     return part.first
   }
 
-  /// The logs in which a standby can hide the commit, because it waits for a marker that one of them does not have.
+  /// The logs in which a standby can hide the commit, because one of them lacks its marker or also has an abort.
   package var logsAtRiskInStandbys: [Name] {
-    commit?.epoch != nil && (isSplit || parts.values.contains { !$0.hasCommit }) ? Array(parts.keys) : []
+    commit?.epoch != nil && (isSplit || parts.values.contains { !$0.hasCommit || $0.hasAbort }) ? Array(parts.keys) : []
   }
+
+  /// Whether the donor would keep committed entries that standbys have too, and lose the rest.
+  package var splitsReplicatedCommit: Bool { isSplit && commit?.epoch != nil }
 
   /// The logs that must adopt ledgers before a commit is whole.
   package var incompleteLogs: [Name] { commit == nil ? [] : parts.filter(\.value.isOrphaned).map(\.key) }

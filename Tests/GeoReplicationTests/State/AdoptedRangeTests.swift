@@ -17,6 +17,16 @@ private func at(_ ledger: Int64, _ entry: Int64) -> Position { Position(ledgerID
     #expect([at(7, 2), at(7, 3), at(9, 0)].map { range.isDelivered(by: $0) } == [false, true, false])
   }
 
+  @Test func aCertainGapIgnoresTheWatermarkAndAnotherRange() {
+    var properties: [String: Int64] = [:]
+    range.write(into: &properties)
+    AdoptedRange(certainGapFrom: at(4, 2), through: at(5, 1)).write(into: &properties)
+    let gap = ReplicationGap(from: at(4, -1), through: at(7, 3), recordedAtMs: 1, reason: .lost)
+    for watermark in [.earliest, at(2, 9), at(7, 3), at(9, 0)] {
+      #expect(AdoptedRange(properties: properties)?.gap(at: watermark, nowMs: 1) == gap)
+    }
+  }
+
   @Test func aSecondAdoptionKeepsTheUndecidedRange() {
     var properties: [String: Int64] = [:]
     range.write(into: &properties)

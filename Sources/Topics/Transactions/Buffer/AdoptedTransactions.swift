@@ -8,7 +8,8 @@ struct AdoptedTransactions: Sendable {
   private struct Trace: Sendable {
     /// That of the first marker that needs no coordinator.
     var outcome: TransactionOutcome?
-    var hasCommitMarker: Bool = false
+    var commit: (position: Position, isImmediate: Bool)?
+    var isAdopted: Bool = false
     var hasAdoptedMessages: Bool = false
     /// The ledger of its last message.
     var lastLedger: Int64? { starts.last?.ledgerID }
@@ -35,6 +36,7 @@ struct AdoptedTransactions: Sendable {
   /// First takes every entry of the adopted ledgers.
   mutating func note(_ entry: TransactionEntry) {
     var trace: Trace = traces[entry.id] ?? Trace()
+    trace.isAdopted = true
     if !entry.isRecord, !entry.isVoid { trace.hasAdoptedMessages = true }
     traces[entry.id] = trace
   }
@@ -58,7 +60,7 @@ struct AdoptedTransactions: Sendable {
     }
     if case .record(.marker(let marker)) = entry.content {
       let isCommit: Bool = marker.outcome == .committed
-      if isCommit { trace.hasCommitMarker = true } else { trace.lastAbort = position }
+      if isCommit { trace.commit = trace.commit ?? (position, marker.isImmediate) } else { trace.lastAbort = position }
       // A commit that was confirmed after the restore stands if the lost abort hides nothing more.
       if marker.isImmediate, entry.origin == nil, trace.outcome == nil || isCommit && !trace.hasAdoptedMessages {
         trace.outcome = marker.outcome
@@ -80,9 +82,15 @@ struct AdoptedTransactions: Sendable {
     for (id, trace) in traces.sorted(by: { $0.key < $1.key }) where trace.outcome == .committed {
       let isAbortReplayed: Bool = trace.lastAbort.map { $0 > snapshot } ?? false
       // An abort that follows a marker writes no entry, so only a snapshot would have it.
-      let mayBeHidden: Bool = buffer.aborted.contains(id) || isAbortReplayed || buffer.open[id]?.marker != nil
-      if trace.isReplicatedAtOnce, !trace.hasCommitMarker, mayBeHidden || buffer.open[id] != nil {
-        revived.unmarked += trace.starts
+      let wasAborted: Bool = buffer.aborted.contains(id) || isAbortReplayed
+      let mayBeHidden: Bool = wasAborted || buffer.open[id]?.marker != nil
+      // There is a verdict if another topic lacks the commit or has an abort. A standby then hides all parts.
+      let isDisputed: Bool =
+        trace.commit.map { $0.isImmediate && trace.isAdopted && verdicts[id] != nil } ?? (buffer.open[id] != nil)
+      if trace.isReplicatedAtOnce, wasAborted || isDisputed, let first = trace.starts.first,
+        let last: Position = trace.commit?.position ?? trace.starts.last
+      {
+        revived.disputed.append(RevivedMessages.Disputed(first: first, last: last, isMarked: trace.commit != nil))
       }
       guard mayBeHidden else { continue }
       revived.starts += trace.starts
@@ -102,7 +110,7 @@ struct AdoptedTransactions: Sendable {
         if trace.outcome == .committed, !buffer.aborted.contains(id), let part: OpenPart = trace.acknowledgements {
           buffer.repeatIntents(of: id, in: part)
         }
-        if trace.hasCommitMarker, buffer.aborted.contains(id) { overruled.append(id) }
+        if trace.commit != nil, buffer.aborted.contains(id) { overruled.append(id) }
       } else if trace.lastLedger != nil || buffer.open[id] != nil {
         reopened[id] = undecided[id]
       }
