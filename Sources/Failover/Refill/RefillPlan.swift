@@ -28,6 +28,18 @@ package struct RefillPlan: Sendable {
 
     var ordered: [(key: String, value: RefillTopic)] { sources.sorted { $0.key < $1.key } }
 
+    /// The sources' reports, by subscription and region; empty unless a source is compacted.
+    var tableReports: [Name: [String: String]] {
+      guard sources.values.contains(where: { $0.table != nil }) else { return [:] }
+      var reports: [Name: [String: String]] = [:]
+      for (region, copy) in sources {
+        for subscription in copy.subscriptions {
+          reports[Name(subscription.name), default: [:]][region] = subscription.report
+        }
+      }
+      return reports
+    }
+
     /// Whether it is compacted and has messages of several regions. A refill orders those only by their failover epochs.
     package func isSharedTable(target region: String) -> Bool {
       var all: [String: RefillTopic] = sources
@@ -332,7 +344,12 @@ package struct RefillPlan: Sendable {
 
   var subscriptionSteps: [RefillStep] {
     topics.flatMap { topic in
-      subscriptions(of: topic).map { RefillStep(topic.name, .subscribe(order: order.id, subscription: $0, from: $1)) }
+      let reports: [Name: [String: String]] = topic.tableReports
+      return subscriptions(of: topic).map { subscription, region in
+        var complete: RefillTopic.Subscription = subscription
+        complete.otherReports = reports[Name(subscription.name)]?.filter { $0.key != region }
+        return RefillStep(topic.name, .subscribe(order: order.id, subscription: complete, from: region))
+      }
     }
   }
 

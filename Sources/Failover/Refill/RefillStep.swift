@@ -98,6 +98,9 @@ package struct RefillTopic: Codable, Hashable, Sendable {
     package var isExempt: Bool?
     /// Its start and its acknowledgements, as a subscription report in Base64; nil if it is not replicated.
     package var report: String?
+    /// By region, the reports of further copies of a compacted topic. A copy can lack the acknowledgement of a value that its
+    /// compaction had removed, but another source can send that value. A consumer would get it without its replacement.
+    package var otherReports: [String: String]?
 
     package init(name: String, properties: NameMap<String>, report: String?) {
       (self.name, self.properties, self.report) = (name, properties, report)

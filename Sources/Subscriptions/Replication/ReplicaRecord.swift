@@ -103,6 +103,21 @@ struct ReplicaRecord: Hashable, Sendable {
     return added
   }
 
+  /// Adds a region's acknowledgements of its own entries before the anchor. Returns those that are new.
+  ///
+  /// Another region's spans can cover entries that were not addressed to it, and a removed entry no longer shows that.
+  mutating func acknowledge(beforeAnchor set: MessageSet, byOrigin region: String) -> MessageSet {
+    var added: MessageSet = MessageSet()
+    for (origin, end) in excluded ?? [:] where origin.region == region {
+      for span in set.entries[origin]?.overlapping(.earliest, end) ?? [] {
+        added.insert(origin, after: span.after, through: min(span.last, end))
+      }
+    }
+    guard !added.isEmpty else { return added }
+    _ = added.remove(acknowledged)
+    return acknowledge(inView: added)
+  }
+
   /// Moves the start past a view that the subscription's consumer does not read. Returns whether the start has moved.
   @discardableResult
   mutating func skipView(through vector: OriginVector) -> Bool {

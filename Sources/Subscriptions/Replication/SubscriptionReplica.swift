@@ -428,6 +428,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private func apply(_ set: MessageSet, of region: String) async throws -> OriginVector {
     let revision = revision
     if !set.isEmpty, viewStart != nil { try await applyToView(set, of: region, revision: revision) }
+    if !set.isEmpty, index.history.viewThrough != nil { try await applyToRemoved(set, of: region, revision: revision) }
     var wanted = set
     wanted.remove(through: record.acknowledged.ends)
     let watermarks = try await index.search(for: wanted, inBacklogOf: cursor) { runs in
@@ -450,6 +451,17 @@ package final class SubscriptionReplica: @unchecked Sendable {
     CompactedStart.set(next, of: cursor)
     if next == nil, record.viewStage == .reading { record.viewStage = .passed }
     reporter.add(record.acknowledge(inView: passed))
+    save()
+    reporter.relay(blockOf: record.anchor.successor, from: region)
+  }
+
+  /// Without this, the copy would pass on that a key's new value is acknowledged, but not the old one that compaction removed.
+  private func applyToRemoved(_ set: MessageSet, of region: String, revision: UInt64) async throws {
+    if record.excluded == nil { try await prepare() }
+    try require(revision)
+    let added: MessageSet = record.acknowledge(beforeAnchor: set, byOrigin: region)
+    guard !added.isEmpty else { return }
+    reporter.add(added)
     save()
     reporter.relay(blockOf: record.anchor.successor, from: region)
   }

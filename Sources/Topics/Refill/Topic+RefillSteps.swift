@@ -169,15 +169,11 @@ extension Topic {
   package func restore(_ subscription: RefillTopic.Subscription, from region: String) async throws -> String? {
     var note: String?
     if let text = subscription.report {
-      guard let bytes = Data(base64Encoded: text) else { throw BrokerError.badRequest("Invalid subscription report") }
-      let report: SubscriptionReport = try SubscriptionReport(decoding: bytes)
-      let reply: SubscriptionReply = try await inTask { topic in
-        if case .progress(let progress) = report.content, topic.writer.pushedCounters.nextIndex == 0 {
-          try topic.subscriptions[report.subscription]?.replica?.adoptStart(of: progress)
-        }
-        return try await topic.subscriptionSync.requireHost().inbox.receive(report, from: region, in: topic).get()
+      let reply: SubscriptionReply = try await applySnapshot(text, from: region, adoptsStart: true)
+      for (other, text) in (subscription.otherReports ?? [:]).sorted(by: { $0.key < $1.key }) {
+        // A refusal means that this copy's state is outdated or not accepted here, as for its later reports.
+        _ = try await applySnapshot(text, from: other, adoptsStart: false)
       }
-      if case .busy = reply { throw BrokerError.notReady("Subscription \(subscription.name) is busy") }
       guard case .refused(let reason) = reply else { return nil }
       note = "the position of subscription \(subscription.name) was not restored: \(reason)"
     } else if subscription.name == CompactionCursor.name {
@@ -188,6 +184,19 @@ extension Topic {
         isExempt: subscription.isExempt == true)
     }
     return note
+  }
+
+  private func applySnapshot(_ text: String, from region: String, adoptsStart: Bool) async throws -> SubscriptionReply {
+    guard let bytes = Data(base64Encoded: text) else { throw BrokerError.badRequest("Invalid subscription report") }
+    let report: SubscriptionReport = try SubscriptionReport(decoding: bytes)
+    let reply: SubscriptionReply = try await inTask { topic in
+      if adoptsStart, case .progress(let progress) = report.content, topic.writer.pushedCounters.nextIndex == 0 {
+        try topic.subscriptions[report.subscription]?.replica?.adoptStart(of: progress)
+      }
+      return try await topic.subscriptionSync.requireHost().inbox.receive(report, from: region, in: topic).get()
+    }
+    if case .busy = reply { throw BrokerError.notReady("Subscription \(report.subscription) is busy") }
+    return reply
   }
 
   private func requireOrder(_ id: Int64) throws(BrokerError) -> RefillOrder {

@@ -1,0 +1,75 @@
+import Catalog
+import TestSupport
+import Testing
+import TopicLog
+
+@testable import Broker
+@testable import Failover
+@testable import Subscriptions
+@testable import Topics
+
+/// `eu` has compacted away `us-1`, which `us-2` replaces. A consumer that got only `us-1` again would keep that old value.
+@Suite(.oneCore, .virtualTime) struct RemovedValueTests {
+  private struct Killed: Error {}
+
+  private func withRemovedValue(
+    _ body: (GeoMesh, _ us: SubscriptionCopy, _ ap: SubscriptionCopy) async throws -> Void
+  ) async throws {
+    try await GeoMesh.with(["us-eu", "us-ap", "eu-ap"], relays: false) { mesh in
+      let (us, eu, ap) = try (SubscriptionCopy(mesh["us"]), SubscriptionCopy(mesh["eu"]), SubscriptionCopy(mesh["ap"]))
+      for (count, key) in zip(1..., ["other", "key", "key"]) {
+        try await us.producer.send(1) { $0.partitionKey = key }
+        for copy in [eu, ap] { await copy.wait(entries: count) }
+        if count < 3 { try await eu.topic.onLoop { $0.log.endLedger() } }
+      }
+      let compacted = try await eu.topic
+      let removed = try await eu.position("us-1")
+      try await compacted.compactor.compact()
+      await eventually {
+        try await compacted.snapshots.save()
+        try await compacted.log.truncate()
+        return await compacted.perform { $0.log.trimmedThrough } == removed
+      }
+      try await body(mesh, us, ap)
+    }
+  }
+
+  @Test func aCopyPassesOnTheOriginsAcknowledgementOfARemovedValue() async throws {
+    try await withRemovedValue { mesh, us, ap in
+      try await mesh.cut("us", "ap")
+      try await us.subscribe()
+      for (acknowledged, backlog) in [(["us-0"], ["us-1", "us-2"]), (["us-1", "us-2"], [])] {
+        try await us.acknowledge(Set(acknowledged))
+        try await us.flush()
+        try await SubscriptionCopy(mesh["eu"]).topic.subscriptionSync.flush(to: "ap")
+        #expect(try await ap.backlog() == backlog)
+      }
+    }
+  }
+
+  @Test func aRefillAppliesEverySourcesAcknowledgementsBeforeTheMessages() async throws {
+    try await withRemovedValue { mesh, us, ap in
+      let old = try await us.position("us-1")
+      try await us.subscribe()
+      for region in ["eu", "ap"] { try await us.topic.subscriptionSync.flush(to: region) }
+      // Only `ap` reports to `eu`, and then no report of `us` can overtake the refill.
+      try await mesh.cut("us", "eu")
+      try await ap.acknowledge(["us-0", "us-1", "us-2"])
+      for region in ["eu", "us"] { try await ap.topic.subscriptionSync.flush(to: region) }
+      try await mesh.cut("us", "ap", silently: true)
+      try await mesh["ap"].broker.deleter.deleteTopic(ap.name, force: true)
+      var coordinator = mesh.refiller(of: "ap")
+      coordinator.onProgress = { _ in throw Killed() }
+      await #expect(throws: Killed.self) {
+        try await coordinator.run(coordinator.plan(mesh.order("ap", topic: ap.name)))
+      }
+      let early = try await ap.topic.perform { $0.subscriptions["s"]?.replica?.record.early ?? [:] }
+      #expect(early.values.flatMap(\.entries.values).contains { $0.contains(old) })
+
+      try await mesh.heal("us", "ap")
+      try await mesh.refill("ap", topic: ap.name)
+      #expect(try await ap.entries().map(\.text) == ["us-0", "us-1", "us-2"])
+      #expect(try await ap.backlog() == [])
+    }
+  }
+}
