@@ -2,6 +2,8 @@
 
 import contextlib
 import json
+import subprocess
+import sys
 
 import pytest
 import requests
@@ -108,6 +110,24 @@ def test_a_standby_is_elected_after_a_skip_and_holds_clients_of_missing_partitio
                 assert raw.ask(reconnect)[0] == wire.PRODUCER_SUCCESS
         drill.await_settled("eu")
         drill.disable()
+
+
+def test_the_printed_python_provider_ends_a_deadlocked_process(voters):
+    with AutoDrill(voters, "deadlock") as drill:
+        printed = drill.client_config()["python"]
+    provider = printed[: printed.index("client = pulsar.Client(")]
+
+    def program(update):
+        switch = f"import ctypes\nActiveRegion().switch(lambda _: {update}, None)\nprint(flush=True)\ninput()"
+        return [sys.executable, "-c", provider + switch]
+
+    with subprocess.Popen(program("None"), stdin=subprocess.PIPE, stdout=subprocess.PIPE) as healthy:
+        assert healthy.stdout.readline() == b"\n"
+        # Like the library, this call blocks while it holds the interpreter lock.
+        hung = subprocess.run(program("ctypes.PyDLL(None).pause()"), capture_output=True, text=True, timeout=TIMEOUT)
+        assert hung.returncode == 1 and "Timeout" in hung.stderr and "in switch" in hung.stderr
+        healthy.communicate(b"\n", timeout=TIMEOUT)
+        assert healthy.returncode == 0
 
 
 def test_manual_failovers_go_through_the_voters(voters):

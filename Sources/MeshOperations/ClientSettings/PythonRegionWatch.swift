@@ -23,7 +23,7 @@ struct PythonRegionWatch: Sendable {
     }
     let context: String = trust.map { "ssl.create_default_context(cafile=\($0))" } ?? "None"
     return """
-      import logging, ssl, threading, urllib.request
+      import faulthandler, logging, ssl, threading, urllib.request
       # Moves the client when its host is silent or another region is active. It needs pulsar-client 3.13 or later.
       class ActiveRegion(pulsar.ServiceInfoProvider):
           hosts = {
@@ -65,7 +65,15 @@ struct PythonRegionWatch: Sendable {
           def watch(self, update):
               while not self.closed.wait(1):
                   if (url := self.find()) != self.url and not self.closed.is_set():
-                      update(self.service(url))
+                      self.switch(update, self.service(url))
+          def switch(self, update, service):
+              # pulsar-client 3.13 can deadlock here if you use send_async, which stops all Python threads. The process
+              # then prints their stacks and exits with status 1, so that it can be restarted. A shared address avoids this.
+              faulthandler.dump_traceback_later(20, exit=True, file=2)
+              try:
+                  update(service)
+              finally:
+                  faulthandler.cancel_dump_traceback_later()
           def close(self):
               self.closed.set()
       """
