@@ -34,6 +34,8 @@ final class History {
     var positions: [Int: MessageID] = [:]
     var putBack: Set<Int> = []
     var consumed: Set<Int> = []
+    /// Those that deleted the topic while the origin still counted it as unreplicated, and so may get it once more.
+    var unconfirmedAtDeletion: Set<Int> = []
 
     init(_ number: Int, _ kind: MeshShape.Kind, _ origin: RegionLife, _ publisher: Machine, _ regions: [String]) {
       (self.number, self.kind, self.origin, self.publisher, self.regions) = (number, kind, origin, publisher, regions)
@@ -207,7 +209,9 @@ final class History {
     var id: MessageID = shown
     id.ledgerID = ClientMessageIDs.stored(Position(ledgerID: shown.ledgerID, entryID: shown.entryID)).ledgerID
     if let known = record.positions.updateValue(id, forKey: region.number) {
-      if known != id { stage.fail("R1: \(record) is twice in \(region.name), at \(known) and \(id)") }
+      if known != id, record.unconfirmedAtDeletion.remove(region.number) == nil {
+        stage.fail("R1: \(record) is twice in \(region.name), at \(known) and \(id)")
+      }
       return
     }
     for other in records where other !== record && other.kind == record.kind {

@@ -140,10 +140,16 @@ struct RelayDrills {
     try steps.expect(record, in: far)
   }
 
-  /// A relay must not bring the deleted messages back.
+  /// A relay must not bring back a deleted message that has left its origin's replication backlog.
   private func deleteTopic() throws {
     mesh.history.allowsGapRecords = true
     far.application?.machine.crash()
+    let confirmed: Position? = steps.inspect(us) { $0.log.cursors["pulsar.repl." + far.name]?.markDelete }
+    for record in mesh.history.records where record.origin === us {
+      if let confirmed, confirmed < record.position(in: us) ?? .earliest {
+        record.unconfirmedAtDeletion.insert(far.number)
+      }
+    }
     try far.operateAndWait("delete the topic") { try await $0.deleter.deleteTopic(RelayOperator.topic, force: true) }
     far.application = Application(far)
     try steps.expect(steps.publish(in: us), in: far)
