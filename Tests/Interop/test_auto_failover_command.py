@@ -114,7 +114,7 @@ def test_a_standby_is_elected_after_a_skip_and_holds_clients_of_missing_partitio
 
 def test_the_printed_python_provider_ends_a_deadlocked_process(voters):
     with AutoDrill(voters, "deadlock") as drill:
-        printed = drill.client_config()["python"]
+        printed = drill.client_config()["settings"]["python"]
     provider = printed[: printed.index("client = pulsar.Client(")]
 
     def program(update):
