@@ -40,6 +40,13 @@ package struct RefillPlan: Sendable {
       return reports
     }
 
+    /// Whether the source's compacted view stands in for messages that a consumer of the log still needs in another region.
+    func viewOmitsBacklog(in source: String) -> Bool {
+      let subscriptions: [RefillTopic.Subscription] =
+        sources.values.flatMap(\.subscriptions) + (target?.subscriptions ?? [])
+      return sources[source]?.table != nil && subscriptions.contains { $0.skippedIn?.contains(source) == true }
+    }
+
     /// Whether it is compacted and has messages of several regions. A refill orders those only by their failover epochs.
     package func isSharedTable(target region: String) -> Bool {
       var all: [String: RefillTopic] = sources
@@ -310,6 +317,11 @@ package struct RefillPlan: Sendable {
         guard let copy = topic.sources[source] else { return false }
         return copy.localMessages > 0 && !copy.excludesTarget && !copy.destinations.contains(target)
       }
+      warn(
+        "\(source) may have compacted away old values that a subscription has not acknowledged. If it sends its compacted "
+          + "view, consumers without readCompacted skip them in every region. To keep them, let those consumers catch up "
+          + "first, or add --without \(source) unless it has published them. This affects"
+      ) { $0.viewOmitsBacklog(in: source) }
     }
     warn("Subscriptions that are not replicated start at the earliest message in \(target)") { topic in
       subscriptions(of: topic).contains { $0.subscription.report == nil }

@@ -101,6 +101,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
     /// By region, the reports of further copies of a compacted topic. A copy can lack the acknowledgement of a value that its
     /// compaction had removed, but another source can send that value. A consumer would get it without its replacement.
     package var otherReports: [String: String]?
+    /// The regions whose copies start after messages that are unacknowledged in this one.
+    package var skippedIn: [String]?
 
     package init(name: String, properties: NameMap<String>, report: String?) {
       (self.name, self.properties, self.report) = (name, properties, report)

@@ -12,6 +12,11 @@ import TopicLog
 final class ViewReplica: @unchecked Sendable {
   /// A consumer of this region has acknowledged the view before this position, and that is not translated yet.
   var consumedBefore: Position?
+  /// The regions whose spans count for the removed entries of every origin. A span can cover an entry that was not addressed to
+  /// its reporter, and a removed entry no longer shows that. A consumer of the log in a third region may still need it.
+  var coveringRegions: Set<String> = []
+  /// Whether other regions have acknowledged every entry that the view has kept.
+  var isAcknowledged: Bool = false
   private var search: ViewSearch
   /// By reporter. Regions can order origins differently, so an acknowledgement can arrive before those of earlier entries.
   private var received: [String: MessageSet] = [:]
@@ -48,7 +53,11 @@ final class ViewReplica: @unchecked Sendable {
       guard run.originFirst > start[run.origin] ?? .earliest else { return false }
       for (reporter, set) in reports where run.isFor(reporter) {
         guard let span = set.entries[run.origin]?.overlapping(run.originFirst, run.originFirst).first else { continue }
-        passed.insert(run.origin, after: span.after, through: run.originFirst)
+        let after: Position = coveringRegions.contains(reporter) ? span.after : run.originFirst.preceding
+        passed.insert(run.origin, after: after, through: run.originFirst)
+        if passed.entries[run.origin]?.spans.count ?? 0 > 2 * ReplicaRecord.maximumSpans {
+          passed.keepNewest(spans: ReplicaRecord.maximumSpans)
+        }
         return false
       }
       return true

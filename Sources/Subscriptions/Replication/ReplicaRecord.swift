@@ -103,12 +103,10 @@ struct ReplicaRecord: Hashable, Sendable {
     return added
   }
 
-  /// Adds a region's acknowledgements of its own entries before the anchor. Returns those that are new.
-  ///
-  /// Another region's spans can cover entries that were not addressed to it, and a removed entry no longer shows that.
-  mutating func acknowledge(beforeAnchor set: MessageSet, byOrigin region: String) -> MessageSet {
+  /// Adds reported acknowledgements of some origins' entries before the anchor. Returns those that are new.
+  mutating func acknowledge(beforeAnchor set: MessageSet, of isIncluded: (OriginKey) -> Bool) -> MessageSet {
     var added: MessageSet = MessageSet()
-    for (origin, end) in excluded ?? [:] where origin.region == region {
+    for (origin, end) in excluded ?? [:] where isIncluded(origin) {
       for span in set.entries[origin]?.overlapping(.earliest, end) ?? [] {
         added.insert(origin, after: span.after, through: min(span.last, end))
       }

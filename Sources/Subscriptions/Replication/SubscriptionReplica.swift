@@ -364,6 +364,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       rest.formUnion(MessageSet(through: progress.start))
       save()
     }
+    if progress.readsView || reporter.isOnlyRegion(region) { view.coveringRegions.insert(region) }
     rest.remove(through: try await apply(rest, of: region))
     let isKept = record.addEarly(rest, from: region)
     if !rest.isEmpty {
@@ -449,6 +450,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     try require(revision)
     guard let current = viewStart, next ?? .latest > current else { return }
     CompactedStart.set(next, of: cursor)
+    view.isAcknowledged = next == nil
     if next == nil, record.viewStage == .reading { record.viewStage = .passed }
     reporter.add(record.acknowledge(inView: passed))
     save()
@@ -459,7 +461,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private func applyToRemoved(_ set: MessageSet, of region: String, revision: UInt64) async throws {
     if record.excluded == nil { try await prepare() }
     try require(revision)
-    let added: MessageSet = record.acknowledge(beforeAnchor: set, byOrigin: region)
+    let coversAll: Bool = view.isAcknowledged && view.coveringRegions.contains(region)
+    let added: MessageSet = record.acknowledge(beforeAnchor: set) { coversAll || $0.region == region }
     guard !added.isEmpty else { return }
     reporter.add(added)
     save()

@@ -76,6 +76,8 @@ package final class SubscriptionReporter: @unchecked Sendable {
   /// Whether the subscription is replicated to any region, reachable or not.
   package var hasRegions: Bool { !peers.isEmpty }
 
+  func isOnlyRegion(_ region: String) -> Bool { peers.keys.allSatisfy { $0 == region } }
+
   package func setRegions(_ regions: Set<String>) {
     guard regions != Set(peers.keys) else { return }
     peers = peers.filter { regions.contains($0.key) }

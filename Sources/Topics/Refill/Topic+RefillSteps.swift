@@ -37,11 +37,14 @@ extension Topic {
       for subscription in topic.subscriptions.durable.sorted(by: { $0.name < $1.name }) {
         // A standby that sends to no region has replicas too.
         let report: SubscriptionReport? = subscription.isReplicated ? try await subscription.replica?.snapshot() : nil
-        copy.subscriptions.append(
-          .init(
-            name: subscription.name, properties: subscription.properties,
-            report: report.map { Data($0.encoded).base64EncodedString() }))
-        if subscription.isReplicationTurnedOff { copy.subscriptions[copy.subscriptions.count - 1].isExempt = true }
+        var described = RefillTopic.Subscription(
+          name: subscription.name, properties: subscription.properties,
+          report: report.map { Data($0.encoded).base64EncodedString() })
+        if subscription.isReplicationTurnedOff { described.isExempt = true }
+        for other in topic.subscriptionSync.copies(of: subscription) ?? [] where other.wouldSkip == true {
+          described.skippedIn = (described.skippedIn ?? []) + [other.region]
+        }
+        copy.subscriptions.append(described)
       }
       // A replaced copy stays compacted, even if no source is.
       if copy.table != nil, topic.inboundRefill?.topic != nil {

@@ -12,16 +12,18 @@ import TopicLog
 @Suite(.oneCore, .virtualTime) struct RemovedValueTests {
   private struct Killed: Error {}
 
+  /// - Parameter regions: those of `us-1`; empty for all.
   private func withRemovedValue(
-    _ body: (GeoMesh, _ us: SubscriptionCopy, _ ap: SubscriptionCopy) async throws -> Void
+    for regions: [String] = [], _ body: (GeoMesh, _ us: SubscriptionCopy, _ ap: SubscriptionCopy) async throws -> Void
   ) async throws {
     try await GeoMesh.with(["us-eu", "us-ap", "eu-ap"], relays: false) { mesh in
       let (us, eu, ap) = try (SubscriptionCopy(mesh["us"]), SubscriptionCopy(mesh["eu"]), SubscriptionCopy(mesh["ap"]))
       for (count, key) in zip(1..., ["other", "key", "key"]) {
-        try await us.producer.send(1) { $0.partitionKey = key }
-        for copy in [eu, ap] { await copy.wait(entries: count) }
+        try await us.producer.send(1) { ($0.partitionKey, $0.replicateTo) = (key, count == 2 ? regions : []) }
+        await eu.wait(entries: count)
         if count < 3 { try await eu.topic.onLoop { $0.log.endLedger() } }
       }
+      await ap.wait(entries: regions.isEmpty ? 3 : 2)
       let compacted = try await eu.topic
       let removed = try await eu.position("us-1")
       try await compacted.compactor.compact()
@@ -44,6 +46,63 @@ import TopicLog
         try await SubscriptionCopy(mesh["eu"]).topic.subscriptionSync.flush(to: "ap")
         #expect(try await ap.backlog() == backlog)
       }
+    }
+  }
+
+  @Test func aTableInAnotherRegionAcknowledgesARemovedValueToo() async throws {
+    try await withRemovedValue { mesh, us, ap in
+      try await us.subscribe()
+      for region in ["eu", "ap"] { try await us.topic.subscriptionSync.flush(to: region) }
+      try await mesh.cut("us", "ap")
+      let subscription = try await ap.subscription
+      try await ap.acknowledge(["us-0", "us-1", "us-2"])
+      try await ap.topic.onLoop { _ in
+        subscription.replica?.readView(through: .earliest, nowMs: 0)
+        subscription.replica?.reporter.resync()
+      }
+      try await ap.topic.subscriptionSync.flush(to: "eu")
+      try await SubscriptionCopy(mesh["eu"]).flush()
+      #expect(try await us.backlog() == [])
+    }
+  }
+
+  @Test func aConsumerOfTheLogAcknowledgesNoRemovedValueThatItsRegionNeverGot() async throws {
+    try await withRemovedValue(for: ["us", "eu"]) { mesh, us, ap in
+      // The view's last entry now follows the removed one.
+      let eu = try SubscriptionCopy(mesh["eu"])
+      let compacted = try await eu.topic
+      let last = try await eu.position("us-2")
+      try await compacted.onLoop { $0.log.endLedger() }
+      try await us.producer.send(1) { $0.partitionKey = "last" }
+      await eventually { try await eu.entries().last?.text == "us-3" }
+      await ap.wait(entries: 3)
+      await eventually {
+        try await compacted.snapshots.save()
+        try await compacted.log.truncate()
+        return await compacted.perform { $0.log.trimmedThrough } == last
+      }
+      try await us.subscribe()
+      for region in ["eu", "ap"] { try await us.topic.subscriptionSync.flush(to: region) }
+      try await ap.acknowledge(["us-0", "us-2", "us-3"])
+      for region in ["eu", "us"] { try await ap.topic.subscriptionSync.flush(to: region) }
+      try await eu.flush()
+      #expect(try await us.backlog() == ["us-1"])
+    }
+  }
+
+  @Test func aRefillWarnsOfARemovedValueThatIsUnacknowledged() async throws {
+    try await withRemovedValue { mesh, us, ap in
+      func warnings() async throws -> [String] {
+        for region in ["eu", "us"] { try await ap.topic.subscriptionSync.flush(to: region) }
+        return try await mesh.refiller(of: "us").plan(mesh.order("us")).warnings.filter {
+          $0.contains("compacted away")
+        }
+      }
+      try await ap.subscribe()
+      try await ap.acknowledge(["us-0", "us-2"])
+      #expect(try await warnings().map { $0.prefix(2) } == ["eu"])
+      try await ap.acknowledge(["us-1"])
+      #expect(try await warnings() == [])
     }
   }
 
