@@ -35,7 +35,10 @@ struct MeshRebuildCommand: AsyncParsableCommand {
   var rate: SizeArgument?
   @Option(help: ArgumentHelp("How long to wait without progress before exiting with an error.", valueName: "duration"))
   var maxStall: String = "5m"
-  @Flag(help: "Continue even if a transaction's verdict is unknown. It is listed, and may be restored in part.")
+  @Flag(
+    help:
+      "Continue even if a transaction's verdict is unknown. It is listed, and may be restored in part. Also continue if a source has compacted away unacknowledged values."
+  )
   var allowLoss: Bool = false
   @Flag(help: "Show the plan without changing anything.") var dryRun: Bool = false
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false

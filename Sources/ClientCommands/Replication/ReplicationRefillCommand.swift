@@ -55,7 +55,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   var maxStall: String = "5m"
   @Flag(
     help:
-      "Continue even if the active region's verdict on a transaction is unknown. Such transactions are listed, and may be restored in part. Also continue if void output is hidden although its input stays acknowledged. With --replace, also continue if a source is in doubt, if every source has a gap in the copy's own messages, if a loss has become possible since the plan, if the copy has messages that cannot be replicated, if several active regions have written to a compacted topic, or if the compacted sources lack a lost region's last messages."
+      "Continue even if the active region's verdict on a transaction is unknown. Such transactions are listed, and may be restored in part. Also continue if void output is hidden although its input stays acknowledged, or if a source has compacted away unacknowledged values. With --replace, also continue if a source is in doubt, if every source has a gap in the copy's own messages, if a loss has become possible since the plan, if the copy has messages that cannot be replicated, if several active regions have written to a compacted topic, or if the compacted sources lack a lost region's last messages."
   )
   var allowLoss: Bool = false
   @Flag(help: "Do not open a region that was started with --closed.") var keepClosed: Bool = false

@@ -148,6 +148,12 @@ package struct RefillPlan: Sendable {
       return "\(loss). Wait until transactions in the active region have consumed them again. Otherwise first replace "
         + "those topics in \(target), or add --allow-loss"
     }
+    for topic in topics {
+      guard let source = topic.ordered.map(\.key).first(where: topic.viewOmitsBacklog) else { continue }
+      return
+        "\(topic.name): \(Self.omittedBacklog(in: source)). Let the consumers catch up until `meridian lag --subs` "
+        + "shows no WOULD SKIP, or add --allow-loss"
+    }
     guard replaces, let topic = topics.first(where: { $0.target?.isUnused == false && mayReorderKeys($0) }) else {
       return nil
     }
@@ -165,6 +171,11 @@ package struct RefillPlan: Sendable {
       "--replace could lose messages of \($0.name): the copies have changed since the plan was made, and \(order.region) "
         + "may now have some that no source can send. Consume or save them in \(order.region), and repeat the command"
     }
+  }
+
+  private static func omittedBacklog(in source: String) -> String {
+    "\(source) may have compacted away old values that a subscription has not acknowledged. If it sends its compacted "
+      + "view, consumers without readCompacted skip them in every region"
   }
 
   private func mayReorderKeys(_ topic: Copies) -> Bool { areAllActive && topic.isSharedTable(target: order.region) }
@@ -317,11 +328,7 @@ package struct RefillPlan: Sendable {
         guard let copy = topic.sources[source] else { return false }
         return copy.localMessages > 0 && !copy.excludesTarget && !copy.destinations.contains(target)
       }
-      warn(
-        "\(source) may have compacted away old values that a subscription has not acknowledged. If it sends its compacted "
-          + "view, consumers without readCompacted skip them in every region. To keep them, let those consumers catch up "
-          + "first, or add --without \(source) unless it has published them. This affects"
-      ) { $0.viewOmitsBacklog(in: source) }
+      warn("\(Self.omittedBacklog(in: source)). This affects") { $0.viewOmitsBacklog(in: source) }
     }
     warn("Subscriptions that are not replicated start at the earliest message in \(target)") { topic in
       subscriptions(of: topic).contains { $0.subscription.report == nil }

@@ -15,8 +15,6 @@ final class ViewReplica: @unchecked Sendable {
   /// The regions whose spans count for the removed entries of every origin. A span can cover an entry that was not addressed to
   /// its reporter, and a removed entry no longer shows that. A consumer of the log in a third region may still need it.
   var coveringRegions: Set<String> = []
-  /// Whether other regions have acknowledged every entry that the view has kept.
-  var isAcknowledged: Bool = false
   private var search: ViewSearch
   /// By reporter. Regions can order origins differently, so an acknowledgement can arrive before those of earlier entries.
   private var received: [String: MessageSet] = [:]

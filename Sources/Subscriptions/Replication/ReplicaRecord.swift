@@ -116,6 +116,12 @@ struct ReplicaRecord: Hashable, Sendable {
     return acknowledge(inView: added)
   }
 
+  /// The rest of the view stays unread.
+  mutating func leaveView(movesStart: Bool) {
+    viewStage = movesStart ? .skipped : .passed
+    if movesStart { skipView(through: excluded ?? [:]) } else { hasPassedUnacknowledged = true }
+  }
+
   /// Moves the start past a view that the subscription's consumer does not read. Returns whether the start has moved.
   @discardableResult
   mutating func skipView(through vector: OriginVector) -> Bool {

@@ -193,8 +193,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// - Parameter readsLog: whether the reason is a consumer of the log, as opposed to expiry.
   func leftView(readsLog: Bool) {
     guard record.viewStage == .reading else { return }
-    record.viewStage = readsLog && generation.region == index.local.region ? .skipped : .passed
-    if record.viewStage == .skipped { record.skipView(through: record.excluded ?? [:]) }
+    record.leaveView(movesStart: readsLog && generation.region == index.local.region)
     save()
   }
 
@@ -450,7 +449,6 @@ package final class SubscriptionReplica: @unchecked Sendable {
     try require(revision)
     guard let current = viewStart, next ?? .latest > current else { return }
     CompactedStart.set(next, of: cursor)
-    view.isAcknowledged = next == nil
     if next == nil, record.viewStage == .reading { record.viewStage = .passed }
     reporter.add(record.acknowledge(inView: passed))
     save()
@@ -461,7 +459,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private func applyToRemoved(_ set: MessageSet, of region: String, revision: UInt64) async throws {
     if record.excluded == nil { try await prepare() }
     try require(revision)
-    let coversAll: Bool = view.isAcknowledged && view.coveringRegions.contains(region)
+    // Otherwise the span could also cover an unacknowledged entry that the view has kept.
+    let coversAll: Bool = viewStart == nil && !record.hasPassedUnacknowledged && view.coveringRegions.contains(region)
     let added: MessageSet = record.acknowledge(beforeAnchor: set) { coversAll || $0.region == region }
     guard !added.isEmpty else { return }
     reporter.add(added)

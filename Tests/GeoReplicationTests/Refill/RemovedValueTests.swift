@@ -55,14 +55,13 @@ import TopicLog
       for region in ["eu", "ap"] { try await us.topic.subscriptionSync.flush(to: region) }
       try await mesh.cut("us", "ap")
       let subscription = try await ap.subscription
-      try await ap.acknowledge(["us-0", "us-1", "us-2"])
-      try await ap.topic.onLoop { _ in
-        subscription.replica?.readView(through: .earliest, nowMs: 0)
-        subscription.replica?.reporter.resync()
-      }
+      try await ap.topic.onLoop { _ in subscription.replica?.readView(through: .earliest, nowMs: 0) }
+      try await ap.acknowledge(["us-0"])
       try await ap.topic.subscriptionSync.flush(to: "eu")
-      try await SubscriptionCopy(mesh["eu"]).flush()
-      #expect(try await us.backlog() == [])
+      // It has passed its view, and must know that after a restart.
+      try await mesh.restart("eu")
+      try await ap.acknowledge(["us-1", "us-2"])
+      await eventually { try await us.backlog() == [] }
     }
   }
 
@@ -90,19 +89,22 @@ import TopicLog
     }
   }
 
-  @Test func aRefillWarnsOfARemovedValueThatIsUnacknowledged() async throws {
+  @Test func aRefillIsRefusedWhileARemovedValueIsUnacknowledged() async throws {
     try await withRemovedValue { mesh, us, ap in
-      func warnings() async throws -> [String] {
+      func plan(allowsLoss: Bool = false) async throws -> RefillPlan {
         for region in ["eu", "us"] { try await ap.topic.subscriptionSync.flush(to: region) }
-        return try await mesh.refiller(of: "us").plan(mesh.order("us")).warnings.filter {
-          $0.contains("compacted away")
-        }
+        var options = RefillPlan.Options()
+        options.allowsLoss = allowsLoss
+        return try await mesh.refiller(of: "us").plan(mesh.order("us"), options)
       }
       try await ap.subscribe()
       try await ap.acknowledge(["us-0", "us-2"])
-      #expect(try await warnings().map { $0.prefix(2) } == ["eu"])
+      #expect(try await plan().refusal?.contains("eu may have compacted away") == true)
+      let allowed = try await plan(allowsLoss: true)
+      #expect(allowed.refusal == nil && allowed.warnings.contains { $0.hasPrefix("eu may have compacted away") })
       try await ap.acknowledge(["us-1"])
-      #expect(try await warnings() == [])
+      let caughtUp = try await plan()
+      #expect(caughtUp.refusal == nil && caughtUp.warnings == [])
     }
   }
 
