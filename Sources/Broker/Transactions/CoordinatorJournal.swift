@@ -32,8 +32,9 @@ final class CoordinatorJournal: @unchecked Sendable {
   }
 
   /// Call it in a task on `loop`.
+  /// - Parameter lossItems: stored and returned after the other records if a part of the log is lost.
   static func open(
-    _ coordinator: Int, loader: TopicLoader, on loop: any EventLoop,
+    _ coordinator: Int, loader: TopicLoader, lossItems: [[UInt8]] = [], on loop: any EventLoop,
     confirmRight: @escaping @Sendable () async throws -> Void
   ) async throws -> (CoordinatorJournal, CoordinatorHistory) {
     var configuration: TopicLogConfiguration = TopicLoader.logConfiguration(
@@ -49,9 +50,9 @@ final class CoordinatorJournal: @unchecked Sendable {
         cache: EntryCacheBudget(limit: 0), on: loop, logger: loader.logger, confirmRight: confirmRight))
     do {
       let history: CoordinatorHistory
-      do { history = try await opened.replay(after: lost) } catch {
+      do { history = try await opened.replay(after: lost, lossItems: lossItems) } catch {
         guard let trimmed = try? await lastTrimmedLedger(of: coordinator, loader: loader) else { throw error }
-        history = try await opened.replay(after: max(trimmed, lost ?? trimmed))
+        history = try await opened.replay(after: max(trimmed, lost ?? trimmed), lossItems: lossItems)
       }
       return (opened, history)
     } catch {
@@ -84,7 +85,7 @@ final class CoordinatorJournal: @unchecked Sendable {
   }
 
   /// What precedes a `lost` ledger is ignored: it would show transactions as open that have been committed since.
-  private func replay(after lost: Int64?) async throws -> CoordinatorHistory {
+  private func replay(after lost: Int64?, lossItems: [[UInt8]]) async throws -> CoordinatorHistory {
     var history: CoordinatorHistory = CoordinatorHistory()
     var (next, start, floor): (Position?, Position, Position) = (log.firstPosition, .earliest, .earliest)
     if let lost { next = log.firstPosition(atOrAfter: Position(ledgerID: lost + 1, entryID: 0)) }
@@ -108,6 +109,8 @@ final class CoordinatorJournal: @unchecked Sendable {
       log.logger.error(
         "transaction coordinator has lost a part of its log; topics follow their markers and abort the other transactions, so check the results of commits that were not confirmed",
         metadata: ["log": "\(log.name)"])
+      // They must be in the checkpoint below, after which no owner can tell that anything was lost.
+      history.add(CoordinatorJournalEntry(kind: .records, items: lossItems))
     }
     checkpointBytes = history.checkpoint?.reduce(0) { $0 + $1.count } ?? 0
     log.trimFloor = floor

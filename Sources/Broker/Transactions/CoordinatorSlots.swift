@@ -81,11 +81,14 @@ final class CoordinatorSlots: Sendable {
   private func load(_ number: Int, for broker: Broker, on loop: any EventLoop) async throws -> CoordinatorHost {
     var opened: CoordinatorJournal?
     do {
-      let (journal, history) = try await CoordinatorJournal.open(number, loader: context.loader, on: loop) { [owners] in
+      var replayed: CoordinatorState = CoordinatorState(settings: settings(of: number))
+      let lossItems: [[UInt8]] = CoordinatorLog.entries(of: replayed.lossRecords(nowMs: WallClock.nowMs()))
+      let (journal, history) = try await CoordinatorJournal.open(
+        number, loader: context.loader, lossItems: lossItems, on: loop
+      ) { [owners] in
         try owners.require(number)
       }
       opened = journal
-      var replayed: CoordinatorState = CoordinatorState(settings: settings(of: number))
       for item in (history.checkpoint ?? []) + history.records {
         for record in try CoordinatorLog.records(in: item) { replayed.replay(record) }
       }

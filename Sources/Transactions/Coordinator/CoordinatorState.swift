@@ -39,6 +39,14 @@ package struct CoordinatorState: Sendable {
       + journal.crossings.sorted { $0.key < $1.key }.map { .crossed($0.key, atMs: $0.value) } + own.checkpoint
   }
 
+  /// Records for a log that has lost a part: any ID issued so far may have had an outcome. Without them, a standby that
+  /// asks about a commit would be told that it is void, and would hide it without reporting a gap.
+  package func lossRecords(nowMs: Int64) -> [CoordinatorRecord] {
+    var numbers: TransactionNumbers = own.numbers
+    guard let next: UInt64 = numbers.next(nowMs: nowMs)?.number else { return [] }
+    return [.forgot(next - 1)]
+  }
+
   package var needsTicks: Bool { !own.isEmpty || !replicas.isEmpty || !parked.isEmpty }
 
   package mutating func handle(

@@ -120,6 +120,33 @@ extension Broker {
     }
   }
 
+  /// A standby that asks about a forgotten ID follows its commit marker. An ID that is merely unknown is void.
+  @Test func theOutcomesInALostLedgerCountAsForgotten() async throws {
+    try await with { broker in
+      let lost = try await broker.ask(.open(timeoutMs: 600_000))
+      try await broker.ask(.add(lost, topics: [topics[0]]))
+      await broker.transactions.slots.unload(1)
+      try await broker.ask(.end(lost, commits: true))
+      await broker.transactions.slots.unload(1)
+      let ledgers = try await TopicLog.ledgers(of: CoordinatorJournal.name(of: 1), in: broker.context.metadata)
+      try await broker.context.loader.ledgers.deleteLedger(#require(ledgers?.log.last))
+      let later = try await broker.ask(.open(timeoutMs: 600_000))
+      await broker.transactions.slots.unload(1)
+
+      let (loader, loop) = (broker.context.loader, broker.context.group.next())
+      let (successor, history) = try await Task(on: loop) {
+        try await CoordinatorJournal.open(1, loader: loader, on: loop) {}
+      }.value
+      await successor.close()
+      var forgotten: UInt64 = 0
+      for item in history.checkpoint ?? [] {
+        for case .forgot(let number) in try CoordinatorLog.records(in: item) { forgotten = number }
+      }
+      #expect(lost.number <= forgotten)
+      #expect(forgotten < later.number)
+    }
+  }
+
   @Test func noTenantSharesTheKeysOfACoordinatorsLog() {
     #expect(!NamespaceName.isValidPart(CoordinatorJournal.name(of: 0)))
   }
