@@ -162,6 +162,40 @@ import Testing
     #expect(try await series.restore(at: 4000).cut.topics().map(\.schemas) == [[schema(0, at: 3100)]])
   }
 
+  /// The record is from before the deletion or from its middle. No leader watches until the scan, which finds nothing.
+  @Test(arguments: [(900, false), (900, true), (2000, true)] as [(Int64, Bool)])
+  func aSuccessorWithoutASchemaInheritsNothing(recordMs: Int64, hadSchema: Bool) async throws {
+    var (series, first, second) = (try ScriptedSeries(), try ScriptedLog("t"), try ScriptedLog("t", id: 2))
+    let old: [SavedSchema] = hadSchema ? [schema(0, at: 400)] : []
+    series.save(&first, at: 1000) { $0.schemas = old }
+    try await series.endRound(at: 1000)
+    (series.deletions, second.createdAtMs) = ([SavedDeletion(topic: first.id, atMs: 1500)], 3000)
+    series.pack.add(SavedMetadata(topic: first.id.name, atMs: recordMs, policies: TopicPolicyRecord(), schemas: old))
+    try await series.endRound(at: 2000)
+    second.add("second", at: 3500)
+    series.save(&second, at: 5000) { $0.schemas = [] }
+    series.pack.endMetadataScan(ofMs: 5000)
+    try await series.endRound(at: 5000)
+    let topics: [TopicCut] = try await series.restore(at: 4000).cut.topics()
+    let topic: TopicCut = try #require(topics.first)
+    #expect(topic.schemas.isEmpty)
+    #expect(topic.policies == nil)
+  }
+
+  @Test func aSuccessorKeepsASchemaThatWasUploadedBeforeItsCreation() async throws {
+    var (series, first, second) = (try ScriptedSeries(), try ScriptedLog("t"), try ScriptedLog("t", id: 2))
+    series.save(&first, at: 1000)
+    try await series.endRound(at: 1000)
+    (series.deletions, second.createdAtMs) = ([SavedDeletion(topic: first.id, atMs: 1500)], 3000)
+    series.pack.add(SavedMetadata(topic: first.id.name, atMs: 2000, schemas: [schema(0, at: 2000)]))
+    try await series.endRound(at: 2000)
+    // The schema was deleted by force after the time that is restored.
+    series.save(&second, at: 5000) { $0.schemas = [] }
+    series.pack.endMetadataScan(ofMs: 5000)
+    try await series.endRound(at: 5000)
+    #expect(try await series.restore(at: 4000).cut.topics().map(\.schemas) == [[schema(0, at: 2000)]])
+  }
+
   @Test func aSuccessorsRecordDoesNotReplaceASchemaThatWasSavedLate() async throws {
     var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
     series.save(&log, at: 1000)

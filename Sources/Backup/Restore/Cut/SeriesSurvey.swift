@@ -24,6 +24,8 @@ struct SeriesSurvey: Sendable {
   private var deleted: Set<SavedTopicID> = []
   private var earlier: [TopicName: Record] = [:]
   private var later: [TopicName: Record] = [:]
+  /// The names that have changed since their earlier records.
+  private var outdated: Set<TopicName> = []
 
   init(_ scope: CutScope) { self.scope = scope }
 
@@ -60,6 +62,7 @@ struct SeriesSurvey: Sendable {
       let record = Record(metadata: metadata, manifest: manifest.number)
       if metadata.atMs > scope.atMs, !isPast(manifest), !place.isDuringBase {
         later[metadata.topic] = later[metadata.topic] ?? record
+        outdated.insert(metadata.topic)
       } else if earlier[metadata.topic]?.manifest ?? 0 <= manifest.number {
         earlier[metadata.topic] = record
       }
@@ -67,6 +70,9 @@ struct SeriesSurvey: Sendable {
     if let scanMs = index.metadataScanMs, scanMs <= scope.atMs {
       // What a scan has not found was removed while no leader was watching.
       earlier = earlier.filter { $0.value.metadata.atMs >= scanMs }
+    } else if let scanMs = index.metadataScanMs {
+      // A later scan has no record of a name that was removed while no leader was watching.
+      outdated.formUnion(earlier.filter { $0.value.metadata.atMs < scanMs }.keys)
     }
   }
 
@@ -94,15 +100,21 @@ struct SeriesSurvey: Sendable {
 
   /// Changes are dated late while no leader watches, so a record can describe a topic that has been deleted.
   /// - Parameter own: the schemas that the topic's logs have saved. A record that contradicts them is of another topic.
-  func catalog(of name: TopicName, having own: [SavedSchema]) -> (
+  /// - Parameter createdAtMs: of the topic's oldest log; nil if it has none.
+  func catalog(of name: TopicName, having own: [SavedSchema], createdAtMs: Int64?) -> (
     metadata: SavedMetadata?, next: SavedMetadata?, schemas: SchemaSurvey
   ) {
     let numbered: [Int64: SavedSchema] = Dictionary(own.map { ($0.version, $0) }) { first, _ in first }
     func agrees(_ record: Record) -> Bool { record.metadata.schemas.allSatisfy { numbered[$0.version] ?? $0 == $0 } }
     var (record, schemas): (Record?, SchemaSurvey) = (earlier[name].flatMap { agrees($0) ? $0 : nil }, SchemaSurvey())
-    if let next: Record = later[name] {
-      if agrees(next) { schemas.add(next.metadata.schemas, of: next.manifest, isEarlier: false) }
-      if record?.metadata.atMs ?? .max < deletions.latest(of: name) ?? .min { record = nil }
+    if let next: Record = later[name], agrees(next) {
+      schemas.add(next.metadata.schemas, of: next.manifest, isEarlier: false)
+    }
+    if let saved: SavedMetadata = record?.metadata, let deletionMs: Int64 = deletions.latest(of: name) {
+      // A record from the middle of a deletion still has old schemas, which the successor's logs never saw.
+      let hasOldSchemas: Bool = saved.schemas.contains { $0.timestampMs <= deletionMs && numbered[$0.version] == nil }
+      let precedesTopic: Bool = saved.atMs < (createdAtMs ?? .min)
+      if saved.atMs < deletionMs && outdated.contains(name) || precedesTopic && hasOldSchemas { record = nil }
     }
     // A deletion removes the schemas before the topic.
     if let record, !record.metadata.schemas.isEmpty {

@@ -15,7 +15,9 @@ struct TopicCut: Sendable {
     let logs: [LogCut] = ids.compactMap { cut.logs[$0] }
     let (atMs, used): (Int64, Set<Int64>) = (cut.survey.scope.atMs, logs.reduce([]) { $0.union($1.usedSchemas) })
     let own: SchemaSurvey = logs.reduce(into: SchemaSurvey()) { $0.formUnion($1.survey.schemas) }
-    var (metadata, next, known) = cut.survey.catalog(of: name, having: own.schemas(at: atMs, used: used))
+    let createdAtMs: Int64? = logs.compactMap { $0.survey.state?.createdAtMs }.min()
+    var (metadata, next, known) = cut.survey.catalog(
+      of: name, having: own.schemas(at: atMs, used: used), createdAtMs: createdAtMs)
     let needed: Int = ids.compactMap(\.name.partition).max().map { $0 + 1 } ?? 0
     if needed > metadata?.partitions ?? 0, next?.partitions != nil { metadata = next }
     known.formUnion(own)
