@@ -121,7 +121,7 @@ package struct RegionRefill: RefillSite {
     } catch let error as PolicyError where error.kind == .notFound {
       return state
     }
-    state.hasNamespace = true
+    (state.hasNamespace, state.awaitsPreparation) = (true, true)
     await broker.policyUpdater.policiesChanged(namespace)
     return state
   }
@@ -145,10 +145,12 @@ package struct RegionRefill: RefillSite {
   private func confirmedState(of namespace: NamespaceName) async throws -> RefillState {
     var state: RefillState = try await applyOrder(of: namespace)
     let limit: TimeAmount? = broker.resolver.home(of: namespace).transition == nil ? nil : Self.shortTimeout
-    for case (let other, .failure(let error)) in await askOthers(
-      .refill(namespace: namespace), within: limit, for: RefillState.self)
-    {
-      state.pending.append("broker \(other) is unreachable or runs an earlier release: \(error)")
+    for (other, answer) in await askOthers(.refill(namespace: namespace), within: limit, for: RefillState.self) {
+      switch answer {
+      case .success(let theirs): if theirs.awaitsPreparation != true { state.awaitsPreparation = nil }
+      case .failure(let error):
+        state.pending.append("broker \(other) is unreachable or runs an earlier release: \(error)")
+      }
     }
     try broker.ownership?.requireSession()
     return state

@@ -22,6 +22,11 @@ extension RefillOrder {
     lostRegions.contains(origin) || purpose == .refill && origin == region
   }
 
+  /// Whether a region must not trim a topic, because the target may have deleted its own copy.
+  package func suspendsTrimming(of name: TopicName, in cluster: String) -> Bool {
+    purpose == .refill && topic != nil && region != cluster && covers(name)
+  }
+
   /// The command that continues the refill.
   package func command(in namespace: NamespaceName) -> String {
     "meridian replication refill \(topic ?? namespace.description) --region \(region)"

@@ -25,7 +25,7 @@ public struct RefillOrder: Codable, Hashable, Sendable {
   public var holdsProducers: Bool
   /// The limit for each broker of a source; 0 for none.
   public var bytesPerSecond: Int64
-  /// Set only in the target's copy of the order; nil once it accepts every stream.
+  /// Nil once the target accepts every stream. A source whose order has a stage keeps its log, but does not send yet.
   public var stage: Stage?
   /// Only in a request to the target: the incarnations of other regions that it records as refilled.
   public var inherited: [String: String]?

@@ -197,6 +197,7 @@ package struct RefillCoordinator: Sendable {
     var discards: [RefillStep] = []
     if plan.replaces {
       _ = try await wait(for: .draining, of: plan)
+      try await suspendTrimming(for: plan.order)
       // Streams that were already open have kept delivering.
       plan = try await replan(confirmed, isDrained: true)
       discards = plan.topics.map { RefillStep($0.name, .discard(order: confirmed.order.id)) }
@@ -207,6 +208,14 @@ package struct RefillCoordinator: Sendable {
       notes += zip(steps, answers).compactMap { step, answer in answer.note.map { "\(step.topic): \($0)" } }
     }
     return notes
+  }
+
+  /// The last check before the deletion stays true only if the sources keep what it has found.
+  private func suspendTrimming(for order: RefillOrder) async throws {
+    for region in senders {
+      let state: RefillState = try await Self.retrying { try await site(region).refillState(of: namespace, to: region) }
+      if state.awaitsPreparation == true { try await store(order.at(.preparing), in: region) }
+    }
   }
 
   private func store(_ order: RefillOrder, in region: String) async throws {

@@ -32,6 +32,8 @@ package struct RefillState: Codable, Hashable, Sendable {
   package var activeRegion: String?
   /// Nil from a release that ignores an order's verdicts on transactions.
   package var followsVerdicts: Bool?
+  /// Nil if a broker's release would start sending under an order that is still being prepared.
+  package var awaitsPreparation: Bool?
   /// True if the namespace is protected there.
   package var isProtected: Bool?
   /// The topics in which it lacks messages that no stream brings, by the region that has them.

@@ -81,7 +81,7 @@ final class LogTrimmer: @unchecked Sendable {
   }
 
   private func trimmable() -> [Int64] {
-    guard trimHolds == 0 else { return [] }
+    guard trimHolds == 0, !log.configuration.isTrimmingSuspended else { return [] }
     let floor: Position = min(log.trimFloor ?? .latest, log.visibility?.firstUndecided ?? .latest)
     var delay: TrimDelay = log.record.trimDelay
     if isTruncationUnconfirmed { delay.cancelTruncation() }

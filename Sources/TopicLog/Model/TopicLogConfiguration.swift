@@ -24,6 +24,8 @@ public struct TopicLogConfiguration: Equatable, Sendable {
   public var retentionSize: Int64? = 0
   /// How long a ledger stays after it became trimmable; nil unless the namespace is protected.
   package var protectionMs: Int64?
+  /// While true, no ledger is trimmed, and a truncation waits.
+  package var isTrimmingSuspended: Bool = false
 
   /// A changed mark-delete position is saved at most this late (the inverse of `managedLedgerDefaultMarkDeleteRateLimit`
   /// = 1 per second). After a crash at most this much is delivered again.

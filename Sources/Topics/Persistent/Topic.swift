@@ -226,6 +226,7 @@ public final class Topic: @unchecked Sendable {
     enforcePolicies()
     applyQuorum()
     TopicLoader.apply(new, to: &log.configuration)
+    log.configuration.isTrimmingSuspended = new.common.refill?.suspendsTrimming(of: name, in: localCluster) == true
     log.reviewTrimDelay()
     log.offloadSoon()
     for replicator in replicators.all { replicator.policyChanged() }

@@ -73,6 +73,8 @@ package struct TopicLoader: Sendable {
     confirmRight: @escaping @Sendable () async throws -> Void
   ) async throws -> Topic {
     var logConfiguration = Self.logConfiguration(policies)
+    logConfiguration.isTrimmingSuspended =
+      policies.common.refill?.suspendsTrimming(of: name, in: configuration.clusterName) == true
     logConfiguration.maxUnackedRangesToPersist = configuration.managedLedgerMaxUnackedRangesToPersist
     logConfiguration.maxEntriesPerLedger = Int64(configuration.managedLedgerMaxEntriesPerLedger)
     logConfiguration.maxSizePerLedger = Int64(configuration.managedLedgerMaxSizePerLedger)

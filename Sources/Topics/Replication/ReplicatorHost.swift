@@ -160,7 +160,9 @@ final class ReplicatorHost: @unchecked Sendable {
   /// Starts, updates or ends the relay as the policies say.
   func applyRelayPolicies(of topic: Topic) {
     let order: RefillOrder? = topic.sharedPolicies.value.common.refill
-    refillOrder = order?.covers(topic.name) == true ? order : nil
+    // A source that began now would take the target's old copy for the refilled one.
+    let isEarly: Bool = order?.isPreparing == true && order?.region != topic.localCluster
+    refillOrder = order?.covers(topic.name) == true && !isEarly ? order : nil
     if topic.sharedPolicies.value.plan.relay != nil || refillOrder != nil {
       relay = relay ?? (factory as? any TopicRelayFactory)?.makeRelay(topic: topic)
       relay?.policyChanged()

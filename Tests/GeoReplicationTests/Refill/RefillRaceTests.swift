@@ -15,6 +15,33 @@ import Transactions
 @testable import TopicLog
 @testable import Topics
 
+/// A target that calls `beforeDiscard` after the refill's last check.
+private struct DiscardingSite: RefillSite {
+  let site: any RefillSite
+  let beforeDiscard: @Sendable () async throws -> Void
+
+  func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
+    try await site.refillState(of: namespace, to: target)
+  }
+
+  func store(_ order: RefillOrder, in namespace: NamespaceName) async throws -> RefillState {
+    try await site.store(order, in: namespace)
+  }
+
+  func removeOrder(_ id: Int64, in namespace: NamespaceName, restored: String?) async throws -> RefillState {
+    try await site.removeOrder(id, in: namespace, restored: restored)
+  }
+
+  func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
+    try await site.refillTopics(in: namespace, after: after)
+  }
+
+  func perform(_ steps: [RefillStep], in namespace: NamespaceName) async throws -> [RefillAnswer] {
+    if case .discard? = steps.first?.action { try await beforeDiscard() }
+    return try await site.perform(steps, in: namespace)
+  }
+}
+
 /// Transactions, former owners and backlogs that coincide with a refill of `us` from `eu`.
 @Suite(.oneCore, .virtualTime) struct RefillRaceTests {
   private let topic: TopicName
@@ -87,6 +114,34 @@ import Transactions
       #expect(error?.kind == .refused)
       #expect(try await mesh["eu"].stored(topic).count == 2)
       #expect(try await mesh["eu"].broker.refill.refillState(of: mesh.namespace, to: "eu").order == nil)
+    }
+  }
+
+  @Test(arguments: ["us", "eu"]) func aSourceTrimsNothingBetweenTheLastCheckAndTheEnd(origin: String) async throws {
+    try await withMesh { mesh in
+      try await publish(in: origin, mesh)
+      let source = try await mesh["eu"].broker.topics.existingTopic(topic)
+      try await source.onLoop { $0.log.endLedger() }
+      try await TestProducer("new", to: topic, in: mesh[origin]).send(1)
+      for region in mesh.regions { await eventually { try await region.stored(topic).count == 3 } }
+      let truncate: @Sendable () async throws -> Void = {
+        // The replicator's cursor must have passed the entries.
+        try await pause(for: .seconds(3))
+        try await source.snapshots.save()
+        try await source.log.truncate()
+      }
+      let sites: [String: any RefillSite] = [
+        "us": DiscardingSite(site: mesh["us"].broker.refill, beforeDiscard: truncate), "eu": mesh["eu"].broker.refill,
+      ]
+      let coordinator = RefillCoordinator(mesh.namespace, target: "us", sites: sites)
+      var options = RefillPlan.Options()
+      options.replaces = true
+      _ = try await coordinator.run(coordinator.plan(mesh.order("us", topic: topic), options))
+      #expect(try await mesh["us"].stored(topic).map(\.text) == ["old-0", "old-1", "new-0"])
+      await eventually {
+        try await truncate()
+        return await source.perform { $0.log.trimmedThrough > .earliest }
+      }
     }
   }
 
