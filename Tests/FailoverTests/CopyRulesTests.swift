@@ -156,6 +156,35 @@ import Testing
     #expect(!record.isInDoubt && loss() == nil)
   }
 
+  @Test func aRefillExcusesOnlyTheCopiesThatItHasCompared() throws {
+    var record = CopyRecord()
+    func loss(in name: TopicName, createdAtMs: Int64 = 1_500_000) -> Shortfall.Kind? {
+      var theirs = CopySummary(of: name)
+      (theirs.retainsSinceMs, theirs.received) = (0, entry)
+      var judged = rules(CopySummary(of: name), theirs, record)
+      judged.createdAtMs = createdAtMs
+      return judged.loss { _ in .earlier(isRefilled: false) }?.kind
+    }
+    let other = try TopicName("persistent://a/b/other")
+    record.concludeRefill(of: topic, from: ["us"], different: [:], nowMs: 2_000_000)
+    #expect(loss(in: topic) == nil && loss(in: topic.partition(1)) == nil)
+    #expect(loss(in: other) == .rolledBack)
+    #expect(loss(in: topic, createdAtMs: 2_500_000) == .rolledBack, "it was deleted after its refill")
+    record.concludeRefill(of: nil, from: ["us"], different: [:], nowMs: 3_000_000)
+    #expect(loss(in: other) == nil && loss(in: topic, createdAtMs: 2_500_000) == nil)
+    #expect(loss(in: other, createdAtMs: 3_500_000) == .rolledBack)
+  }
+
+  @Test func aRefillOfAnotherTopicDoesNotExcuseAFormerRegionsMessages() throws {
+    let origin = TopicTally.Origin(region: "ap", incarnation: 7)
+    let theirs = copy { ($0.history, $0.formerOrigins) = ([origin: entry], [origin]) }
+    var record = CopyRecord()
+    record.concludeRefill(of: try TopicName("persistent://a/b/other"), from: ["us"], different: [:], nowMs: 2_000_000)
+    #expect(rules(copy(), theirs, record).loss { _ in .held }?.kind == .history)
+    record.concludeRefill(of: topic, from: ["us"], different: [:], nowMs: 3_000_000)
+    #expect(rules(copy(), theirs, record).loss { _ in .held } == nil)
+  }
+
   @Test func noAuditClearsWhatARefillCouldNotList() {
     var record = CopyRecord()
     record.concludeRefill(of: nil, from: ["us"], different: ["us": (0..<150).map(topic.partition)], nowMs: 1)

@@ -111,8 +111,11 @@ extension CopyResponder: RestoreInquiry {
     // The audit's own rules, which it could no longer apply once a new entry has replaced this one.
     let isUndeleted: Bool =
       try await sign == .restart ? broker.context.metadata.get(LocalDeletions.key(topic)) == nil : false
-    try await broker.policies.updateCopy(of: topic.namespace) {
-      guard sign == .hole || $0.isRestored || isUndeleted && entry.storedAtMs > $0.refilledAtMs ?? .min else { return }
+    var createdAtMs: Int64?
+    if isUndeleted { createdAtMs = try await Topic.creationTime(of: topic, in: broker.context.metadata) }
+    try await broker.policies.updateCopy(of: topic.namespace) { [createdAtMs] in
+      let refilledAtMs: Int64 = $0.lastRefillMs(of: topic, createdAtMs: createdAtMs) ?? .min
+      guard sign == .hole || $0.isRestored || isUndeleted && entry.storedAtMs > refilledAtMs else { return }
       $0.add(Shortfall(.rolledBack, in: topic, last: entry), heldBy: region)
     }
   }

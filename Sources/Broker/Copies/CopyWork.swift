@@ -102,6 +102,7 @@ package struct CopyWork: Codable, Sendable {
     let active: String? = broker.resolver.home(of: name.namespace).region
     (rules.isStandby, rules.areAllActive) = (active == peer, active == nil)
     rules.ownHistory = own?.watermarks ?? [:]
+    rules.createdAtMs = own?.createdAtMs
     rules.hasRetention = policies.retentionTimeMinutes != 0
     var result = Result(
       topic: name, shortfall: rules.loss { own?.presence(of: $0) ?? .missing }, needsStreams: rules.needsStreams,

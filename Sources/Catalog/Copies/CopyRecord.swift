@@ -11,7 +11,15 @@ package struct CopyRecord: Codable, Hashable, Sendable {
     var peers: [String]
   }
 
+  /// A refill of one topic that has ended with a comparison.
+  private struct TopicRefill: Codable, Hashable, Sendable {
+    let topic: TopicName
+    let atMs: Int64
+  }
+
   private static let mostLostRuns: Int = 4
+  /// Forgetting one can only make the audit report more.
+  private static let mostTopicRefills: Int = 100
 
   /// Changes with everything else. A comparison counts only if it began at the current revision.
   package internal(set) var revision: Int64 = 0
@@ -21,8 +29,10 @@ package struct CopyRecord: Codable, Hashable, Sendable {
   package private(set) var restoredInEpoch: Int?
   /// By the region that has the messages.
   package private(set) var shortfalls: [String: Shortfalls] = [:]
-  /// When a refill last ended with a comparison.
-  package private(set) var refilledAtMs: Int64?
+  /// When a refill of the whole namespace last ended with a comparison.
+  private var refilledAtMs: Int64?
+  /// Those since then, oldest first.
+  private var topicRefills: [TopicRefill]?
   /// When the region last noticed a restore. It stays after the repair.
   package var restoredAtMs: Int64?
   /// Each peer reveals the same restore.
@@ -61,6 +71,14 @@ package struct CopyRecord: Codable, Hashable, Sendable {
     cancelled.map { $0.topic == nil || $0.topic == name || $0.topic == name.partitionedTopic } ?? false
   }
 
+  /// When a refill last compared this copy of a topic. It has not read one that was deleted and created again since.
+  /// - Parameter createdAtMs: the copy's; nil if it does not exist.
+  package func lastRefillMs(of name: TopicName, createdAtMs: Int64?) -> Int64? {
+    let own: TopicRefill? = topicRefills?.last(where: { $0.topic == name || $0.topic == name.partitionedTopic })
+    guard let atMs: Int64 = own?.atMs ?? refilledAtMs, (createdAtMs ?? Int64.min) <= atMs else { return nil }
+    return atMs
+  }
+
   package mutating func add(_ shortfall: Shortfall, heldBy peer: String) {
     shortfalls[peer, default: Shortfalls()].track(shortfall)
   }
@@ -88,7 +106,14 @@ package struct CopyRecord: Codable, Hashable, Sendable {
     nowMs: Int64
   ) {
     let before: CopyRecord = self
-    refilledAtMs = nowMs
+    if let topic {
+      var refills: [TopicRefill] = (topicRefills ?? []).filter { $0.topic != topic }
+      refills.append(TopicRefill(topic: topic, atMs: nowMs))
+      topicRefills = Array(refills.suffix(Self.mostTopicRefills))
+    } else {
+      refilledAtMs = nowMs
+      topicRefills = nil
+    }
     for peer in peers {
       var rest: Shortfalls = shortfalls[peer] ?? Shortfalls()
       // Only replacing a topic restores the positions of its subscriptions.

@@ -33,6 +33,8 @@ package struct CopyRules {
   package var hasRetention: Bool = true
   /// The watermarks of all origins.
   package var ownHistory: [TopicTally.Origin: Position] = [:]
+  /// When this region's copy was created.
+  package var createdAtMs: Int64?
 
   package init(_ own: CopySummary?, against theirs: CopySummary, of peer: String, _ record: CopyRecord) {
     (self.theirs, self.own, self.peer, self.record) = (theirs, own, peer, record)
@@ -131,7 +133,7 @@ package struct CopyRules {
       // A refill leaves out entries that no consumer gets, so only reading can judge it.
       case .earlier(let isRefilled):
         let isCut: Bool = record.hasCancelledRefill(of: theirs.topic) || isOpen(.rolledBack) && entry == earlier?.last
-        guard isCut || !isRefilled && entry.storedAtMs > record.refilledAtMs ?? .min else { continue }
+        guard isCut || !isRefilled && entry.storedAtMs > refilledAtMs else { continue }
       case .missing: break
       }
       return Shortfall(own == nil && !record.isRestored ? .deleted : .rolledBack, in: theirs.topic, last: entry)
@@ -147,13 +149,15 @@ package struct CopyRules {
     return Shortfall(isDamaged ? .history : .deleted, in: theirs.topic)
   }
 
+  private var refilledAtMs: Int64 { record.lastRefillMs(of: theirs.topic, createdAtMs: createdAtMs) ?? .min }
+
   private func isOpen(_ kind: Shortfall.Kind) -> Bool { earlier?.kind == kind && earlier?.isAccepted == false }
 
   /// The regions that left before this standby joined, so that no stream brings their messages.
   private var missingFormerOrigins: [TopicTally.Origin] {
     guard isStandby, own != nil || !theirs.knowsCopy else { return [] }
     // A refill that has left nothing to repair has read the copies.
-    let readAtMs: Int64 = record.shortfalls.isEmpty ? record.refilledAtMs ?? .min : .min
+    let readAtMs: Int64 = record.shortfalls.isEmpty ? refilledAtMs : .min
     return (theirs.formerOrigins ?? []).filter { origin in
       ownHistory[origin] ?? .earliest <= .earliest
         && theirs.history[origin].map { isRetained($0) && $0.storedAtMs > readAtMs } == true

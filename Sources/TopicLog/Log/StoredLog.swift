@@ -47,6 +47,7 @@ public struct StoredLog: Sendable {
   package private(set) var hasTransactions: Bool
   package fileprivate(set) var hasBackupMark: Bool = false
   package fileprivate(set) var isTerminated: Bool = false
+  package fileprivate(set) var createdAtMs: Int64 = 0
   /// The cursors by name.
   public let cursors: NameMap<Cursor>
   private let chain: LedgerChain
@@ -157,6 +158,7 @@ extension StoredLog {
     for (name, state) in states { cursors[name] = Cursor(state, in: chain) }
     self.init(chain: chain, cursors: cursors, needsOpening: needsOpening, hasTransactions: record.hasTransactions)
     (hasBackupMark, isTerminated) = (record.hasBackup, record.hasTerminatedAt)
+    createdAtMs = record.createdAtMs
     trimDelay = TrimDelay(record)
   }
 }
@@ -175,6 +177,7 @@ extension TopicLog {
       chain: chain, cursors: cursors, needsOpening: false, hasTransactions: record.hasTransactions)
     if record.trimDelay.hasMarks { log.trimDelay = record.trimDelay }
     (log.hasBackupMark, log.isTerminated) = (record.hasBackup, record.terminatedAt != nil)
+    log.createdAtMs = record.createdAtMs
     return log
   }
 

@@ -106,6 +106,8 @@ package struct AuditedCopy: Sendable {
     summary.restoredAtMs = atMs
   }
 
+  package var createdAtMs: Int64 { log.createdAtMs }
+
   package var watermarks: [TopicTally.Origin: Position] {
     Dictionary(origins.persisted.map { (.init($0), Position(ledgerID: $1.ledgerID, entryID: $1.entryID)) }) { $1 }
   }
