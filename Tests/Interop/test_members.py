@@ -211,6 +211,27 @@ def test_a_proxy_listens_on_both_address_families(site):
             assert connection.getpeername()[:2] == (host, port)
 
 
+def test_an_empty_member_that_may_form_a_cluster_does_not_reuse_its_identity(site):
+    def identity():
+        members = json.loads(site.direct("etcd", "members", "--json"))["members"]
+        return next(each["id"] for each in members if "e0" in each.values())
+
+    old = identity()
+    site.formed.unlink()
+    site.wipe("e0")
+    for name in ("e1", "e2"):
+        site.end(name, signal.SIGKILL)
+    before = len(site.log("e0"))
+    site.start("e0")
+    eventually(lambda: "needs a majority of empty members" in site.log("e0")[before:])
+    site.start("e1")
+    eventually(lambda: "have no quorum" in site.log("e0")[before:], within=60)
+    assert not (site.directory / "e0/member").exists()
+    site.start("e2")
+    eventually(lambda: identity() != old, within=60, every=1)
+    site.formed.touch()
+
+
 def test_empty_members_form_no_new_cluster(site):
     for name in ("e1", "e2"):
         site.wipe(name)

@@ -26,6 +26,7 @@ package struct EtcdLauncher: Sendable {
 
   private let settings: EtcdSettings
   private let directory: EtcdDirectory
+  private let founders: EtcdFounders
   private let hasPrevious: Bool
   private let upgrades: Bool
   private let logger: Logger
@@ -34,6 +35,7 @@ package struct EtcdLauncher: Sendable {
   package init(_ settings: EtcdSettings, hasPrevious: Bool, upgrades: Bool, logger: Logger) {
     (self.settings, self.hasPrevious, self.upgrades, self.logger) = (settings, hasPrevious, upgrades, logger)
     directory = EtcdDirectory(settings["data-dir"] ?? "")
+    founders = EtcdFounders(settings)
   }
 
   package func attempt(mayForm: Bool) async throws -> Outcome {
@@ -75,6 +77,11 @@ package struct EtcdLauncher: Sendable {
       }
     }
     await admin.close()
+    if start == .form, view == nil, try await !founders.haveMajority() {
+      start = .wait("no cluster answers, and a new one needs a majority of empty members")
+    } else {
+      await founders.leave()
+    }
 
     var final: EtcdSettings = settings
     switch start {

@@ -26,6 +26,9 @@ package struct EtcdSettings: Equatable, Sendable {
   /// Finds the other members if their peer URLs have changed.
   var storeURL: String? { environment["MERIDIAN_METADATA_STORE_URL"].flatMap { $0.isEmpty ? nil : $0 } }
   var peerURLs: [String] { list("initial-advertise-peer-urls") }
+  var peerListeners: [EtcdURL] {
+    ListText.read(self["listen-peer-urls"] ?? "http://localhost:2380").compactMap(EtcdURL.init)
+  }
   var others: [EtcdURL] { list("initial-cluster").filter { !$0.hasPrefix(name + "=") }.compactMap(Self.url) }
 
   /// - Parameter prefix: `peer-` for the files of the peer port.

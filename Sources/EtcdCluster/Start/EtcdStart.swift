@@ -3,7 +3,7 @@
 enum EtcdStart: Equatable {
   /// With its data and its settings.
   case resume
-  /// As an initial member of a new cluster.
+  /// As an initial member of a new cluster. If no other member answers, ``EtcdFounders`` must agree.
   case form
   /// Under an identity that the cluster has prepared, and that was never used.
   case join

@@ -23,7 +23,7 @@ struct EtcdRunCommand: AsyncParsableCommand {
     String?
   @Flag(help: "Copy the data to DATA_DIR.before-upgrade, and use --program from now on; or MERIDIAN_ETCD_UPGRADE=true.")
   var upgrade: Bool = false
-  @Flag(help: "Form a new cluster if there is none. Use this only for a first installation or a restore.")
+  @Flag(help: "Form a new cluster if a majority of the members is empty. Only for a first installation or a restore.")
   var newCluster: Bool = false
   @Option(help: ArgumentHelp("Act as with --new-cluster while this file does not exist.", valueName: "file"))
   var newClusterUnless: PathArgument?
