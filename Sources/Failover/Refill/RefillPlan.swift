@@ -44,7 +44,9 @@ package struct RefillPlan: Sendable {
     func viewOmitsBacklog(in source: String) -> Bool {
       let subscriptions: [RefillTopic.Subscription] =
         sources.values.flatMap(\.subscriptions) + (target?.subscriptions ?? [])
-      return sources[source]?.table != nil && subscriptions.contains { $0.skippedIn?.contains(source) == true }
+      let tables: Set<Name> = Set(subscriptions.filter { $0.isTable == true }.map { Name($0.name) })
+      return sources[source]?.table != nil
+        && subscriptions.contains { $0.skippedIn?.contains(source) == true && !tables.contains(Name($0.name)) }
     }
 
     /// Whether it is compacted and has messages of several regions. A refill orders those only by their failover epochs.

@@ -478,6 +478,7 @@ struct CodedRecord: Message {
   var hasViewHorizon: Bool { _viewHorizon != nil }
   mutating func clearViewHorizon() { _viewHorizon = nil }
   var tableTakeover: UInt32 = 0
+  var mayHaveRelayedHoles: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
@@ -510,6 +511,7 @@ struct CodedRecord: Message {
       case 96: self.viewStage = try reader.uint32()
       case 106: try reader.message(&_viewHorizon)
       case 112: self.tableTakeover = try reader.uint32()
+      case 120: self.mayHaveRelayedHoles = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -518,6 +520,7 @@ struct CodedRecord: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.mayHaveRelayedHoles { writer.bool(120, self.mayHaveRelayedHoles) }
     if self.tableTakeover != 0 { writer.uint32(112, self.tableTakeover) }
     writer.message(106, _viewHorizon)
     if self.viewStage != 0 { writer.uint32(96, self.viewStage) }

@@ -39,6 +39,9 @@ struct ReplicaRecord: Hashable, Sendable {
   var viewHorizon: Position?
   /// The epoch of the last forced failover after which a `readCompacted` consumer attached in this region; 0 if there is none.
   var tableTakeover: UInt32 = 0
+  /// Whether a report has left holes since a `readCompacted` consumer last attached, and may have come through a third region.
+  /// That region can omit a value that it has compacted away, so the consumer would get it without its replacement.
+  var mayHaveRelayedHoles: Bool = false
   /// Where the span of the next local entry starts.
   private var lastLocal: Position
   /// Local positions after `translated` that the cursor passed without an acknowledgement.
@@ -220,7 +223,7 @@ extension ReplicaRecord {
     if let excluded { coded.excluded = MessageSet(through: excluded).coded }
     (coded.translated, coded.lastLocal) = (CodedPosition(translated), CodedPosition(lastLocal))
     (coded.expired, coded.acknowledged) = (expired.bounds, acknowledged.coded)
-    coded.hasPassedUnacknowledged = hasPassedUnacknowledged
+    (coded.hasPassedUnacknowledged, coded.mayHaveRelayedHoles) = (hasPassedUnacknowledged, mayHaveRelayedHoles)
     (coded.viewStage, coded.tableTakeover) = (viewStage.rawValue, tableTakeover)
     if let viewHorizon { coded.viewHorizon = CodedPosition(viewHorizon) }
     if let startLimit { coded.startLimit = MessageSet(through: startLimit).coded }
@@ -240,7 +243,7 @@ extension ReplicaRecord {
     if coded.hasExcluded { resolve(anchor: try MessageSet(coded.excluded).ends) }
     (translated, lastLocal) = (coded.translated.position, coded.lastLocal.position)
     (expired, acknowledged, early) = (try SpanSet(bounds: coded.expired), try MessageSet(coded.acknowledged), [:])
-    viewStage = ViewStage(rawValue: coded.viewStage) ?? .passed
+    (viewStage, mayHaveRelayedHoles) = (ViewStage(rawValue: coded.viewStage) ?? .passed, coded.mayHaveRelayedHoles)
     if coded.hasViewHorizon { viewHorizon = coded.viewHorizon.position }
     if coded.hasStartLimit { startLimit = try MessageSet(coded.startLimit).ends }
     for part in coded.early { early[part.reporter] = try MessageSet(part.messages) }

@@ -89,6 +89,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
   var readsView: Bool {
     subscription?.activeConsumer?.options.wantsCompacted ?? (viewStart != nil || record.viewHorizon != nil)
   }
+  /// Whether its consumer reads compacted, or the last one that is known did.
+  package var hasTableConsumer: Bool {
+    subscription?.activeConsumer?.options.wantsCompacted ?? (record.viewHorizon != nil)
+  }
   /// Whether the cursor still has entries that a consumer was not sent because compaction had removed them.
   var isWithinView: Bool { record.viewHorizon.map { viewStart != nil || cursor.markDelete < $0 } ?? false }
   var viewStart: Position? { CompactedStart.position(of: cursor) }
@@ -171,10 +175,27 @@ package final class SubscriptionReplica: @unchecked Sendable {
     save()
   }
 
-  /// A `readCompacted` consumer attaches in the epoch that a forced failover began.
-  package func tableAttached(afterTakeover epoch: Int) {
-    record.tableTakeover = UInt32(clamping: epoch)
-    save()
+  /// A `readCompacted` consumer is about to attach.
+  /// - Parameters:
+  ///   - takeover: the current epoch, if a forced failover began it.
+  ///   - isHandedOver: whether the consumer's last region has itself reported all its acknowledgements.
+  package func tableAttaches(afterTakeover takeover: Int?, isHandedOver: Bool) {
+    if let takeover { record.tableTakeover = UInt32(clamping: takeover) }
+    defer { save() }
+    guard record.mayHaveRelayedHoles, let subscription, subscription.consumers.isEmpty else { return }
+    record.mayHaveRelayedHoles = false
+    // The inputs of committed transactions are never repeated.
+    guard !isHandedOver, hasHoles, cursor.properties[.hasIntents] == nil else { return }
+    let place: Position? = viewStart
+    cursor.rewind(to: place ?? cursor.markDelete.successor)
+    CompactedStart.set(place, of: cursor)
+    subscription.rewind()
+  }
+
+  /// Whether an entry after the first unacknowledged one is acknowledged.
+  private var hasHoles: Bool {
+    viewStart != nil && cursor.markDelete > record.anchor
+      || cursor.firstIndividualAcknowledgement(atOrAfter: index.log.position(after: cursor.markDelete).successor) != nil
   }
 
   /// A consumer is attached after the forced failover that began `epoch`.
@@ -476,7 +497,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
       run.match(set, of: region) { if subscription.acknowledgeRemotely($0, remaining: $1) { isChanged = true } }
     }
     if cursor.markDelete != before { acknowledgedThrough = cursor.markDelete }
-    if isChanged { reporter.relay(blockOf: block, from: region) }
+    guard isChanged else { return }
+    reporter.relay(blockOf: block, from: region)
+    if !record.mayHaveRelayedHoles, !reporter.isOnlyRegion(region), hasHoles {
+      record.mayHaveRelayedHoles = true
+      save()
+    }
   }
 
   /// A consumer created the subscription here before the older one of another region arrived. Takes over that one's backlog.

@@ -41,6 +41,7 @@ extension Topic {
           name: subscription.name, properties: subscription.properties,
           report: report.map { Data($0.encoded).base64EncodedString() })
         if subscription.isReplicationTurnedOff { described.isExempt = true }
+        if subscription.replica?.hasTableConsumer == true { described.isTable = true }
         for other in topic.subscriptionSync.copies(of: subscription) ?? [] where other.wouldSkip == true {
           described.skippedIn = (described.skippedIn ?? []) + [other.region]
         }

@@ -84,10 +84,13 @@ package struct SubscriptionRegistry: Sendable {
         throw BrokerError.notReady("Namespace \(topic.name.namespace) is failing over: look the topic up again")
       }
       do {
-        if spec.options.wantsCompacted { subscription.useCompaction(topic.compactor.use()) }
-        if let home = topic.fence?.home, home.takeover != nil, spec.options.idEpoch != nil {
-          if !spec.options.isInSeries { subscription.replica?.idFloor.allowForTakeover(in: home.epoch) }
-          if spec.options.wantsCompacted { subscription.replica?.tableAttached(afterTakeover: home.epoch) }
+        let home: NamespaceHome? = topic.fence?.home
+        let takeover: Int? = home?.takeover != nil && spec.options.idEpoch != nil ? home?.epoch : nil
+        if let takeover, !spec.options.isInSeries { subscription.replica?.idFloor.allowForTakeover(in: takeover) }
+        if spec.options.wantsCompacted {
+          subscription.useCompaction(topic.compactor.use())
+          subscription.replica?.tableAttaches(
+            afterTakeover: takeover, isHandedOver: home?.region != nil && home?.takeover == nil)
         }
         var options: ConsumerOptions = spec.options
         options.idEpoch = spec.options.idEpoch.map {

@@ -65,6 +65,34 @@ import TopicLog
     }
   }
 
+  /// Returns the backlog that a `readCompacted` consumer starts with.
+  private func backlog(ofTableIn copy: SubscriptionCopy) async throws -> [String] {
+    var options = ConsumerOptions(consumerID: 2, name: "table")
+    options.wantsCompacted = true
+    let spec = SubscribeSpec(
+      subscription: "s", type: .exclusive, options: options, isDurable: true, initial: .earliest, rollbackSeconds: 0,
+      isReplicated: true, properties: [:])
+    let consumer = try await copy.topic.subscriptions.subscribe(spec, sink: SilentSink())
+    try await copy.topic.onLoop { _ in consumer.close() }
+    return try await copy.backlog()
+  }
+
+  @Test func aTableThatMovesGetsTheReplacementOfAValueThatAThirdRegionHasOmitted() async throws {
+    try await withRemovedValue { mesh, us, ap in
+      try await us.subscribe()
+      for region in ["eu", "ap"] { try await us.topic.subscriptionSync.flush(to: region) }
+      try await mesh.cut("us", "ap")
+      try await ap.acknowledge(["us-0", "us-1", "us-2"])
+      await eventually { try await us.backlog() == ["us-1"] }
+      try await mesh.restart("us")
+      #expect(try await backlog(ofTableIn: us) == ["us-1", "us-2"])
+
+      // Its own acknowledgements stay.
+      try await us.acknowledge(["us-2"])
+      #expect(try await backlog(ofTableIn: us) == ["us-1"])
+    }
+  }
+
   @Test func aConsumerOfTheLogAcknowledgesNoRemovedValueThatItsRegionNeverGot() async throws {
     try await withRemovedValue(for: ["us", "eu"]) { mesh, us, ap in
       // The view's last entry now follows the removed one.
@@ -105,6 +133,18 @@ import TopicLog
       try await ap.acknowledge(["us-1"])
       let caughtUp = try await plan()
       #expect(caughtUp.refusal == nil && caughtUp.warnings == [])
+    }
+  }
+
+  @Test func aTableThatLagsDoesNotStopARefill() async throws {
+    try await withRemovedValue { mesh, us, ap in
+      try await ap.subscribe()
+      for region in ["eu", "us"] { try await ap.topic.subscriptionSync.flush(to: region) }
+      let eu = try SubscriptionCopy(mesh["eu"])
+      let subscription = try await eu.subscription
+      try await eu.topic.onLoop { _ in subscription.replica?.readView(through: .earliest, nowMs: 0) }
+      let plan = try await mesh.refiller(of: "us").plan(mesh.order("us"))
+      #expect(plan.refusal == nil && plan.warnings == [])
     }
   }
 
