@@ -7,11 +7,17 @@ import Transport
 /// A client, peer or metrics URL of an etcd member.
 package struct EtcdURL: Hashable, Sendable {
   let endpoint: EtcdConfiguration.Endpoint
-  let isTLS: Bool
+  private(set) var isTLS: Bool
 
   package init?(_ text: String) {
     guard let parsed = try? EtcdConfiguration(url: "etcd:" + text), parsed.endpoints.count == 1 else { return nil }
     (endpoint, isTLS) = (parsed.endpoints[0], parsed.tls != nil)
+  }
+
+  var withoutTLS: EtcdURL {
+    var plain: EtcdURL = self
+    plain.isTLS = false
+    return plain
   }
 
   /// Returns if the member can serve. A space alarm does not count, because the remedy may be to restart each member in turn.
@@ -19,10 +25,13 @@ package struct EtcdURL: Hashable, Sendable {
     _ = try await get("/health?exclude=NOSPACE", tls: EtcdConfiguration.TLS(), timeout: .seconds(8))
   }
 
-  func get(_ target: String, tls: EtcdConfiguration.TLS, timeout: TimeAmount = .seconds(2)) async throws -> [UInt8] {
+  func get(_ target: String, tls: EtcdConfiguration.TLS, verifies: Bool = true, timeout: TimeAmount = .seconds(2))
+    async throws -> [UInt8]
+  {
     let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     let connection: HTTPClientConnection = try await .connect(
-      host: endpoint.host, port: endpoint.port, tls: isTLS ? tls.context(protocols: []) : nil, on: loop,
+      host: endpoint.host, port: endpoint.port, tls: isTLS ? tls.context(protocols: [], verifies: verifies) : nil,
+      on: loop,
       timeout: timeout, maximumAnswer: 1 << 20)
     let alarm: Scheduled<Void> = loop.scheduleTask(in: timeout) { connection.close() }
     defer {
@@ -43,11 +52,12 @@ package struct EtcdURL: Hashable, Sendable {
 }
 
 extension EtcdConfiguration.TLS {
-  func context(protocols: [String]) async throws -> TLSContext {
+  func context(protocols: [String], verifies: Bool = true) async throws -> TLSContext {
     try await NIOThreadPool.singleton.runIfActive {
       var configuration = TLSConfiguration(
         certificateChainFile: certificateFilePath, privateKeyFile: keyFilePath, trustRootsFile: trustCertsFilePath)
       (configuration.applicationProtocols, configuration.rules) = (protocols, rules)
+      if !verifies { configuration.verification = .none }
       return try TLSContext(configuration, role: .client)
     }
   }

@@ -1,6 +1,7 @@
 """A region notices the loss of each kind of process, and is repaired in place while an application publishes."""
 
 import base64
+import contextlib
 import json
 import os
 import shutil
@@ -230,6 +231,35 @@ def test_an_empty_member_that_may_form_a_cluster_does_not_reuse_its_identity(sit
     site.start("e2")
     eventually(lambda: identity() != old, within=60, every=1)
     site.formed.touch()
+
+
+@pytest.mark.parametrize(
+    "advertised, listened, flags",
+    [("http://[::1]", "http://0.0.0.0", []), ("https://127.0.0.1", "https://127.0.0.1", ["--peer-auto-tls"])],
+)
+def test_empty_members_find_each_other_wherever_etcd_would(tmp_path, advertised, listened, flags):
+    if "::" in advertised:
+        try:
+            socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+        except OSError:
+            pytest.skip("needs IPv6")
+    ports = list(free_ports(4))
+    members = {"a": ports[:2], "b": ports[2:]}
+    initial = ",".join(f"{name}={advertised}:{peer}" for name, (peer, _) in members.items())
+    with contextlib.ExitStack() as running:
+        for name, (peer, client) in members.items():
+            url, log = f"http://127.0.0.1:{client}", tmp_path / f"{name}.log"
+            command = (
+                f"{BINARY} etcd run --new-cluster -- --name={name} --data-dir={tmp_path / name} "
+                f"--listen-client-urls={url} --advertise-client-urls={url} --listen-peer-urls={listened}:{peer} "
+                f"--initial-advertise-peer-urls={advertised}:{peer} --initial-cluster={initial}"
+            ).split()
+            output = running.enter_context(log.open("w"))
+            member = running.enter_context(subprocess.Popen(command + flags, stdout=output, stderr=output))
+            running.callback(member.kill)
+            if name == "a":
+                eventually(lambda: "needs a majority of empty members" in log.read_text())
+        eventually(lambda: run("etcd", "ready", "--url", url) == "", within=60)
 
 
 def test_empty_members_form_no_new_cluster(site):

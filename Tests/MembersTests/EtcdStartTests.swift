@@ -36,7 +36,9 @@ import Testing
   }
 
   @Test func anIdentityIsUnusedOnlyIfAQuorumSaysSo() {
-    for states in ["add", "fdd", "ald", "fld", "aud"] { #expect(start(states) == "wait") }
+    for states in ["add", "fdd", "ald", "fld", "aud"] {
+      #expect(start(states) == "wait" && start(states, mayForm: true) == "wait")
+    }
     for states in ["auu", "auuud", "ad", "al"] { #expect(start(states) == "join") }
   }
 

@@ -17,17 +17,13 @@ actor EtcdFounders {
   /// Whether a majority of the initial members is ready to form a cluster. Until ``leave()``, the others count this one.
   func haveMajority() async throws -> Bool {
     let (others, tls): ([EtcdURL], EtcdConfiguration.TLS) = (settings.others, settings.tls("peer-"))
-    // With --peer-auto-tls, only etcd itself can talk to the others.
-    guard !others.isEmpty, tls.certificateFilePath != nil || !others.contains(where: \.isTLS) else { return true }
+    guard !others.isEmpty else { return true }
     if servers.isEmpty {
-      do {
-        for url in settings.peerListeners { servers.append(try await Self.listen(on: url, tls: tls)) }
-      } catch {
-        await leave()
-        throw EtcdError("failed to listen on the peer port: \(ErrorText.describe(error))")
-      }
+      for url in settings.peerListeners { servers.append(try await Self.listen(on: reachable(url), tls: tls)) }
     }
-    let answers: [Bool] = await others.concurrentMap { (try? await $0.get(Self.target, tls: tls)) != nil }
+    let answers: [Bool] = await others.map(reachable).concurrentMap {
+      (try? await $0.get(Self.target, tls: tls)) != nil
+    }
     return 2 * (answers.count(where: \.self) + 1) > others.count + 1
   }
 
@@ -37,15 +33,24 @@ actor EtcdFounders {
     servers = []
   }
 
+  /// Before etcd runs, it has not made its certificate.
+  private func reachable(_ url: EtcdURL) -> EtcdURL { settings.usesPeerAutoTLS ? url.withoutTLS : url }
+
   private static func listen(on url: EtcdURL, tls: EtcdConfiguration.TLS) async throws -> HTTPServer {
     let files = TLSConfiguration(certificateChainFile: tls.certificateFilePath, privateKeyFile: tls.keyFilePath)
-    return try await HTTPServer.start(
-      host: url.endpoint.host, port: url.endpoint.port, tls: url.isTLS ? TLSContext(files, role: .server) : nil,
-      group: MultiThreadedEventLoopGroup.singleton
-    ) { request in
-      // etcd retries after 503. Some other statuses tell it that it was removed.
-      request.head.target == target
-        ? HTTPResponse(status: 200) : HTTPResponse(status: 503, body: .bytes(ByteBuffer(string: "it has no data")))
+    // As for etcd, 0.0.0.0 includes IPv6.
+    let host: String = url.endpoint.host == "0.0.0.0" ? "::" : url.endpoint.host
+    do {
+      return try await HTTPServer.start(
+        host: host, port: url.endpoint.port, tls: url.isTLS ? TLSContext(files, role: .server) : nil,
+        group: MultiThreadedEventLoopGroup.singleton
+      ) { request in
+        // etcd retries after 503. Some other statuses tell it that it was removed.
+        request.head.target == target
+          ? HTTPResponse(status: 200) : HTTPResponse(status: 503, body: .bytes(ByteBuffer(string: "it has no data")))
+      }
+    } catch {
+      throw EtcdError("failed to listen on \(url.endpoint): \(ErrorText.describe(error))")
     }
   }
 }

@@ -38,7 +38,8 @@ package struct EtcdLauncher: Sendable {
     founders = EtcdFounders(settings)
   }
 
-  package func attempt(mayForm: Bool) async throws -> Outcome {
+  /// - Parameter isRepeated: whether the attempt before it has found a cluster in which no member has started.
+  package func attempt(mayForm: Bool, isRepeated: Bool = false) async throws -> Outcome {
     let hasData: Bool = try directory.hasData()
     var (peers, errors): ([Peer], [String]) = ([], [])
     for answer in await settings.others.concurrentMap({ await ask($0) }) {
@@ -82,6 +83,11 @@ package struct EtcdLauncher: Sendable {
     } else {
       await founders.leave()
     }
+    if start == .form, view?.members.contains(where: \.hasStarted) == false, !isRepeated {
+      // A member that is replaying its log lists nobody as started either.
+      try await pause(for: .seconds(1))
+      return try await attempt(mayForm: mayForm, isRepeated: true)
+    }
 
     var final: EtcdSettings = settings
     switch start {
@@ -119,7 +125,8 @@ package struct EtcdLauncher: Sendable {
 
   private func ask(_ url: EtcdURL) async -> Result<Peer, EtcdError> {
     func get<Value: Decodable>(_ path: String) async throws -> Value {
-      try await JSONDecoder().decode(Value.self, from: Data(url.get(path, tls: settings.tls("peer-"))))
+      let body: [UInt8] = try await url.get(path, tls: settings.tls("peer-"), verifies: !settings.usesPeerAutoTLS)
+      return try JSONDecoder().decode(Value.self, from: Data(body))
     }
     do {
       let listed: [Peer.Member] = try await get("/members")

@@ -29,6 +29,13 @@ package struct EtcdSettings: Equatable, Sendable {
   var peerListeners: [EtcdURL] {
     ListText.read(self["listen-peer-urls"] ?? "http://localhost:2380").compactMap(EtcdURL.init)
   }
+  /// Whether etcd makes its own peer certificate, and accepts any from the others.
+  var usesPeerAutoTLS: Bool {
+    let isSet: Bool =
+      arguments.contains { $0 == "--peer-auto-tls" || $0 == "-peer-auto-tls" }
+      || ["1", "t", "true"].contains(self["peer-auto-tls"]?.lowercased())
+    return isSet && self["peer-cert-file"] == nil
+  }
   var others: [EtcdURL] { list("initial-cluster").filter { !$0.hasPrefix(name + "=") }.compactMap(Self.url) }
 
   /// - Parameter prefix: `peer-` for the files of the peer port.

@@ -25,9 +25,10 @@ enum EtcdStart: Equatable {
     } else if let own, own.status != nil {
       self = .wait("another process is running as member \(own.name)")
     } else if let own, !own.hasStarted, let members: [EtcdMember] = view?.members {
-      if mayForm, !own.ownName.isEmpty {
+      let isNew: Bool = !members.contains(where: \.hasStarted)
+      if mayForm, !own.ownName.isEmpty, isNew || hasQuorum {
         self = .form
-      } else if !members.contains(where: \.hasStarted) {
+      } else if isNew {
         self = .wait("another member is forming a new cluster, which this member may not do")
       } else {
         // A member that is cut off, or replays its log, can list a used identity as unused. The other one of two members
