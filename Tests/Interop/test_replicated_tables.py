@@ -120,6 +120,25 @@ def test_a_consumer_never_ends_with_an_older_value(table, leaves_first):
     assert table.consume(eu, len(expected)) == expected
 
 
+def test_a_failback_waits_for_a_table_that_is_repeating_old_values(table):
+    us, eu = table.pair
+    table.consume(us, 0)
+    table.publish(us, [("a", "old"), ("a", "new")])
+    eventually(lambda: "s" in "".join(eu.admin("GET", f"{path(table.topic)}/subscriptions")))
+    eu.kill()
+    table.consume(us, 2)
+    us.admin("PUT", f"{path(table.topic)}/unload")
+    us.kill()
+    eu.start()
+    table.run("failover run {} --to eu --force --yes --ignore-problems --wait-for-clients 0s")
+    assert table.consume(eu, 1) == [("a", "old")]
+    us.start()
+    eventually(lambda: "must repeat here" in table.run("lag --subs --namespace {}", code=None), within=60)
+    assert "would skip" in table.run("failover run {} --to us --yes", code=1)
+    assert table.consume(eu, 1) == [("a", "new")]
+    table.settle()
+
+
 def test_a_reader_continues_at_an_id_in_the_view(table):
     us, eu = table.pair
     table.publish(us, keys(range(10), "old") + keys(range(10), "new"))

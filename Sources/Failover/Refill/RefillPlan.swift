@@ -42,11 +42,21 @@ package struct RefillPlan: Sendable {
 
     /// Whether the source's compacted view stands in for messages that a consumer of the log still needs in another region.
     func viewOmitsBacklog(in source: String) -> Bool {
-      let subscriptions: [RefillTopic.Subscription] =
-        sources.values.flatMap(\.subscriptions) + (target?.subscriptions ?? [])
-      let tables: Set<Name> = Set(subscriptions.filter { $0.isTable == true }.map { Name($0.name) })
-      return sources[source]?.table != nil
-        && subscriptions.contains { $0.skippedIn?.contains(source) == true && !tables.contains(Name($0.name)) }
+      sources[source]?.table != nil && readersOfLog.contains { $0.skippedIn?.contains(source) == true }
+    }
+
+    /// Whether that may be so because the source has expired messages that another copy has kept.
+    func viewMayOmitExpired(in source: String) -> Bool {
+      guard let copy = sources[source], copy.table != nil else { return false }
+      let expired: Set<Name> = Set(copy.subscriptions.filter { $0.hasDiscarded == true }.map { Name($0.name) })
+      return readersOfLog.contains { $0.hasDiscarded == nil && $0.report != nil && expired.contains(Name($0.name)) }
+    }
+
+    /// All copies of the subscriptions whose consumers need replaced values.
+    private var readersOfLog: [RefillTopic.Subscription] {
+      let all: [RefillTopic.Subscription] = sources.values.flatMap(\.subscriptions) + (target?.subscriptions ?? [])
+      let tables: Set<Name> = Set(all.filter { $0.isTable == true }.map { Name($0.name) })
+      return all.filter { !tables.contains(Name($0.name)) }
     }
 
     /// Whether it is compacted and has messages of several regions. A refill orders those only by their failover epochs.
@@ -330,7 +340,9 @@ package struct RefillPlan: Sendable {
         guard let copy = topic.sources[source] else { return false }
         return copy.localMessages > 0 && !copy.excludesTarget && !copy.destinations.contains(target)
       }
-      warn("\(Self.omittedBacklog(in: source)). This affects") { $0.viewOmitsBacklog(in: source) }
+      warn("\(Self.omittedBacklog(in: source)). This affects") {
+        $0.viewOmitsBacklog(in: source) || $0.viewMayOmitExpired(in: source)
+      }
     }
     warn("Subscriptions that are not replicated start at the earliest message in \(target)") { topic in
       subscriptions(of: topic).contains { $0.subscription.report == nil }

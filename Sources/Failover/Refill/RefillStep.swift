@@ -103,8 +103,10 @@ package struct RefillTopic: Codable, Hashable, Sendable {
     package var otherReports: [String: String]?
     /// The regions whose copies start after messages that are unacknowledged in this one.
     package var skippedIn: [String]?
-    /// True if its consumer in this region reads the compacted view, and so needs no replaced value.
+    /// True if its last consumer read the compacted view, and so needs no replaced value.
     package var isTable: Bool?
+    /// True if this copy has passed messages without an acknowledgement, which other copies may still need.
+    package var hasDiscarded: Bool?
 
     package init(name: String, properties: NameMap<String>, report: String?) {
       (self.name, self.properties, self.report) = (name, properties, report)

@@ -190,6 +190,9 @@ struct CodedReport: Message {
   var readsView: Bool { get { fields.value._readsView } _modify { yield &fields.value._readsView } }
   /// The subscription started in the compacted view, but its consumer reads the log. The start has moved past the view.
   var skippedView: Bool { get { fields.value._skippedView } _modify { yield &fields.value._skippedView } }
+  /// See ConsumerKind.
+  var isTable: Bool { get { fields.value._isTable } _modify { yield &fields.value._isTable } }
+  var kindSinceMs: Int64 { get { fields.value._kindSinceMs } _modify { yield &fields.value._kindSinceMs } }
   /// The highest level of message ids that was acknowledged cumulatively in any region. See MessageIDLevel.
   var idFloor: Int64 { get { fields.value._idFloor } _modify { yield &fields.value._idFloor } }
   /// Set if the acknowledgements may include those of atomic transactions, whose intents lie within it. See ReportBarrier.
@@ -227,6 +230,8 @@ struct CodedReport: Message {
     var _wantsSave: Bool = false
     var _readsView: Bool = false
     var _skippedView: Bool = false
+    var _isTable: Bool = false
+    var _kindSinceMs: Int64 = 0
     var _idFloor: Int64 = 0
     var _barrier: Boxed<CodedMessages>?
     var _delivered: Boxed<CodedMessages>?
@@ -248,6 +253,8 @@ struct CodedReport: Message {
         case 72: _wantsSave = try reader.bool()
         case 80: _readsView = try reader.bool()
         case 88: _skippedView = try reader.bool()
+        case 96: _isTable = try reader.bool()
+        case 104: _kindSinceMs = try reader.int64()
         case 160: _idFloor = try reader.int64()
         case 170: try reader.message(&_barrier)
         case 178: try reader.message(&_delivered)
@@ -268,6 +275,8 @@ struct CodedReport: Message {
       writer.message(178, _delivered)
       writer.message(170, _barrier)
       if _idFloor != 0 { writer.int64(160, _idFloor) }
+      if _kindSinceMs != 0 { writer.int64(104, _kindSinceMs) }
+      if _isTable { writer.bool(96, _isTable) }
       if _skippedView { writer.bool(88, _skippedView) }
       if _readsView { writer.bool(80, _readsView) }
       if _wantsSave { writer.bool(72, _wantsSave) }
@@ -444,101 +453,122 @@ struct CodedReply: Message {
 
 /// Saved with a subscription's cursor. See ReplicaRecord.
 struct CodedRecord: Message {
-  var generation: CodedGeneration { get { _generation?.value ?? CodedGeneration() } set { _generation = Boxed(newValue) } }
-  var hasGeneration: Bool { _generation != nil }
-  mutating func clearGeneration() { _generation = nil }
-  var start: CodedMessages { get { _start?.value ?? CodedMessages() } set { _start = Boxed(newValue) } }
-  var hasStart: Bool { _start != nil }
-  mutating func clearStart() { _start = nil }
-  var anchor: CodedPosition { get { _anchor?.value ?? CodedPosition() } set { _anchor = Boxed(newValue) } }
-  var hasAnchor: Bool { _anchor != nil }
-  mutating func clearAnchor() { _anchor = nil }
-  var excluded: CodedMessages { get { _excluded?.value ?? CodedMessages() } set { _excluded = Boxed(newValue) } }
-  var hasExcluded: Bool { _excluded != nil }
-  mutating func clearExcluded() { _excluded = nil }
-  var translated: CodedPosition { get { _translated?.value ?? CodedPosition() } set { _translated = Boxed(newValue) } }
-  var hasTranslated: Bool { _translated != nil }
-  mutating func clearTranslated() { _translated = nil }
-  var lastLocal: CodedPosition { get { _lastLocal?.value ?? CodedPosition() } set { _lastLocal = Boxed(newValue) } }
-  var hasLastLocal: Bool { _lastLocal != nil }
-  mutating func clearLastLocal() { _lastLocal = nil }
+  var generation: CodedGeneration { get { fields.value._generation?.value ?? CodedGeneration() } set { fields.value._generation = Boxed(newValue) } }
+  var hasGeneration: Bool { fields.value._generation != nil }
+  mutating func clearGeneration() { fields.value._generation = nil }
+  var start: CodedMessages { get { fields.value._start?.value ?? CodedMessages() } set { fields.value._start = Boxed(newValue) } }
+  var hasStart: Bool { fields.value._start != nil }
+  mutating func clearStart() { fields.value._start = nil }
+  var anchor: CodedPosition { get { fields.value._anchor?.value ?? CodedPosition() } set { fields.value._anchor = Boxed(newValue) } }
+  var hasAnchor: Bool { fields.value._anchor != nil }
+  mutating func clearAnchor() { fields.value._anchor = nil }
+  var excluded: CodedMessages { get { fields.value._excluded?.value ?? CodedMessages() } set { fields.value._excluded = Boxed(newValue) } }
+  var hasExcluded: Bool { fields.value._excluded != nil }
+  mutating func clearExcluded() { fields.value._excluded = nil }
+  var translated: CodedPosition { get { fields.value._translated?.value ?? CodedPosition() } set { fields.value._translated = Boxed(newValue) } }
+  var hasTranslated: Bool { fields.value._translated != nil }
+  mutating func clearTranslated() { fields.value._translated = nil }
+  var lastLocal: CodedPosition { get { fields.value._lastLocal?.value ?? CodedPosition() } set { fields.value._lastLocal = Boxed(newValue) } }
+  var hasLastLocal: Bool { fields.value._lastLocal != nil }
+  mutating func clearLastLocal() { fields.value._lastLocal = nil }
   /// As in Messages.Origin.bounds.
-  var expired: [UInt64] = []
-  var acknowledged: CodedMessages { get { _acknowledged?.value ?? CodedMessages() } set { _acknowledged = Boxed(newValue) } }
-  var hasAcknowledged: Bool { _acknowledged != nil }
-  mutating func clearAcknowledged() { _acknowledged = nil }
-  var early: [CodedRecord.Early] = []
-  var startLimit: CodedMessages { get { _startLimit?.value ?? CodedMessages() } set { _startLimit = Boxed(newValue) } }
-  var hasStartLimit: Bool { _startLimit != nil }
-  mutating func clearStartLimit() { _startLimit = nil }
-  var hasPassedUnacknowledged: Bool = false
+  var expired: [UInt64] { get { fields.value._expired } _modify { yield &fields.value._expired } }
+  var acknowledged: CodedMessages { get { fields.value._acknowledged?.value ?? CodedMessages() } set { fields.value._acknowledged = Boxed(newValue) } }
+  var hasAcknowledged: Bool { fields.value._acknowledged != nil }
+  mutating func clearAcknowledged() { fields.value._acknowledged = nil }
+  var early: [CodedRecord.Early] { get { fields.value._early } _modify { yield &fields.value._early } }
+  var startLimit: CodedMessages { get { fields.value._startLimit?.value ?? CodedMessages() } set { fields.value._startLimit = Boxed(newValue) } }
+  var hasStartLimit: Bool { fields.value._startLimit != nil }
+  mutating func clearStartLimit() { fields.value._startLimit = nil }
+  var hasPassedUnacknowledged: Bool { get { fields.value._hasPassedUnacknowledged } _modify { yield &fields.value._hasPassedUnacknowledged } }
   /// ReplicaRecord.ViewStage.
-  var viewStage: UInt32 = 0
-  var viewHorizon: CodedPosition { get { _viewHorizon?.value ?? CodedPosition() } set { _viewHorizon = Boxed(newValue) } }
-  var hasViewHorizon: Bool { _viewHorizon != nil }
-  mutating func clearViewHorizon() { _viewHorizon = nil }
-  var tableTakeover: UInt32 = 0
-  var mayHaveRelayedHoles: Bool = false
-  var unknownFields = UnknownFields()
+  var viewStage: UInt32 { get { fields.value._viewStage } _modify { yield &fields.value._viewStage } }
+  var viewHorizon: CodedPosition { get { fields.value._viewHorizon?.value ?? CodedPosition() } set { fields.value._viewHorizon = Boxed(newValue) } }
+  var hasViewHorizon: Bool { fields.value._viewHorizon != nil }
+  mutating func clearViewHorizon() { fields.value._viewHorizon = nil }
+  var tableTakeover: UInt32 { get { fields.value._tableTakeover } _modify { yield &fields.value._tableTakeover } }
+  var mayHaveRelayedHoles: Bool { get { fields.value._mayHaveRelayedHoles } _modify { yield &fields.value._mayHaveRelayedHoles } }
+  var isTable: Bool { get { fields.value._isTable } _modify { yield &fields.value._isTable } }
+  var kindSinceMs: Int64 { get { fields.value._kindSinceMs } _modify { yield &fields.value._kindSinceMs } }
+  var unknownFields: UnknownFields { get { fields.value.unknownFields } set { fields.value.unknownFields = newValue } }
   init() {}
-  private var _generation: Boxed<CodedGeneration>?
-  private var _start: Boxed<CodedMessages>?
-  private var _anchor: Boxed<CodedPosition>?
-  private var _excluded: Boxed<CodedMessages>?
-  private var _translated: Boxed<CodedPosition>?
-  private var _lastLocal: Boxed<CodedPosition>?
-  private var _acknowledged: Boxed<CodedMessages>?
-  private var _startLimit: Boxed<CodedMessages>?
-  private var _viewHorizon: Boxed<CodedPosition>?
+  private var fields = Boxed(Fields())
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) { try fields.value.decode(from: &reader) }
+  func encode(into writer: inout MessageWriter) { fields.value.encode(into: &writer) }
 
-  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
-    while let tag = try reader.tag() {
-      switch tag {
-      case 10: try reader.message(&_generation)
-      case 18: try reader.message(&_start)
-      case 26: try reader.message(&_anchor)
-      case 34: try reader.message(&_excluded)
-      case 42: try reader.message(&_translated)
-      case 50: try reader.message(&_lastLocal)
-      case 56: self.expired.append(try reader.uint64())
-      case 58:
-        var list = try reader.nested()
-        while !list.isAtEnd { self.expired.append(try list.uint64()) }
-      case 66: try reader.message(&_acknowledged)
-      case 74: try reader.message(&self.early)
-      case 82: try reader.message(&_startLimit)
-      case 88: self.hasPassedUnacknowledged = try reader.bool()
-      case 96: self.viewStage = try reader.uint32()
-      case 106: try reader.message(&_viewHorizon)
-      case 112: self.tableTakeover = try reader.uint32()
-      case 120: self.mayHaveRelayedHoles = try reader.bool()
-      default: try reader.keep(tag, &unknownFields)
+  private struct Fields: Hashable, Sendable {
+    var unknownFields = UnknownFields()
+    var _generation: Boxed<CodedGeneration>?
+    var _start: Boxed<CodedMessages>?
+    var _anchor: Boxed<CodedPosition>?
+    var _excluded: Boxed<CodedMessages>?
+    var _translated: Boxed<CodedPosition>?
+    var _lastLocal: Boxed<CodedPosition>?
+    var _expired: [UInt64] = []
+    var _acknowledged: Boxed<CodedMessages>?
+    var _early: [CodedRecord.Early] = []
+    var _startLimit: Boxed<CodedMessages>?
+    var _hasPassedUnacknowledged: Bool = false
+    var _viewStage: UInt32 = 0
+    var _viewHorizon: Boxed<CodedPosition>?
+    var _tableTakeover: UInt32 = 0
+    var _mayHaveRelayedHoles: Bool = false
+    var _isTable: Bool = false
+    var _kindSinceMs: Int64 = 0
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: try reader.message(&_generation)
+        case 18: try reader.message(&_start)
+        case 26: try reader.message(&_anchor)
+        case 34: try reader.message(&_excluded)
+        case 42: try reader.message(&_translated)
+        case 50: try reader.message(&_lastLocal)
+        case 56: _expired.append(try reader.uint64())
+        case 58:
+          var list = try reader.nested()
+          while !list.isAtEnd { _expired.append(try list.uint64()) }
+        case 66: try reader.message(&_acknowledged)
+        case 74: try reader.message(&_early)
+        case 82: try reader.message(&_startLimit)
+        case 88: _hasPassedUnacknowledged = try reader.bool()
+        case 96: _viewStage = try reader.uint32()
+        case 106: try reader.message(&_viewHorizon)
+        case 112: _tableTakeover = try reader.uint32()
+        case 120: _mayHaveRelayedHoles = try reader.bool()
+        case 128: _isTable = try reader.bool()
+        case 136: _kindSinceMs = try reader.int64()
+        default: try reader.keep(tag, &unknownFields)
+        }
       }
     }
-  }
 
-  /// From the last field to the first: a length is known when it is written.
-  func encode(into writer: inout MessageWriter) {
-    writer.write(unknownFields)
-    if self.mayHaveRelayedHoles { writer.bool(120, self.mayHaveRelayedHoles) }
-    if self.tableTakeover != 0 { writer.uint32(112, self.tableTakeover) }
-    writer.message(106, _viewHorizon)
-    if self.viewStage != 0 { writer.uint32(96, self.viewStage) }
-    if self.hasPassedUnacknowledged { writer.bool(88, self.hasPassedUnacknowledged) }
-    writer.message(82, _startLimit)
-    for value in self.early.reversed() { writer.message(74, value) }
-    writer.message(66, _acknowledged)
-    if !self.expired.isEmpty {
-      let end = writer.count
-      for value in self.expired.reversed() { writer.uint64(value) }
-      writer.delimit(58, end)
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if _kindSinceMs != 0 { writer.int64(136, _kindSinceMs) }
+      if _isTable { writer.bool(128, _isTable) }
+      if _mayHaveRelayedHoles { writer.bool(120, _mayHaveRelayedHoles) }
+      if _tableTakeover != 0 { writer.uint32(112, _tableTakeover) }
+      writer.message(106, _viewHorizon)
+      if _viewStage != 0 { writer.uint32(96, _viewStage) }
+      if _hasPassedUnacknowledged { writer.bool(88, _hasPassedUnacknowledged) }
+      writer.message(82, _startLimit)
+      for value in _early.reversed() { writer.message(74, value) }
+      writer.message(66, _acknowledged)
+      if !_expired.isEmpty {
+        let end = writer.count
+        for value in _expired.reversed() { writer.uint64(value) }
+        writer.delimit(58, end)
+      }
+      writer.message(50, _lastLocal)
+      writer.message(42, _translated)
+      writer.message(34, _excluded)
+      writer.message(26, _anchor)
+      writer.message(18, _start)
+      writer.message(10, _generation)
     }
-    writer.message(50, _lastLocal)
-    writer.message(42, _translated)
-    writer.message(34, _excluded)
-    writer.message(26, _anchor)
-    writer.message(18, _start)
-    writer.message(10, _generation)
   }
 
   struct Early: Message {

@@ -42,6 +42,7 @@ struct ReplicaRecord: Hashable, Sendable {
   /// Whether a report has left holes since a `readCompacted` consumer last attached, and may have come through a third region.
   /// That region can omit a value that it has compacted away, so the consumer would get it without its replacement.
   var mayHaveRelayedHoles: Bool = false
+  var consumerKind: ConsumerKind = ConsumerKind()
   /// Where the span of the next local entry starts.
   private var lastLocal: Position
   /// Local positions after `translated` that the cursor passed without an acknowledgement.
@@ -86,7 +87,7 @@ struct ReplicaRecord: Hashable, Sendable {
   func following(_ old: ReplicaRecord) -> ReplicaRecord {
     var next = self
     next.hasPassedUnacknowledged = old.hasPassedUnacknowledged
-    next.tableTakeover = old.tableTakeover
+    (next.tableTakeover, next.consumerKind) = (old.tableTakeover, old.consumerKind)
     return next
   }
 
@@ -225,6 +226,7 @@ extension ReplicaRecord {
     (coded.expired, coded.acknowledged) = (expired.bounds, acknowledged.coded)
     (coded.hasPassedUnacknowledged, coded.mayHaveRelayedHoles) = (hasPassedUnacknowledged, mayHaveRelayedHoles)
     (coded.viewStage, coded.tableTakeover) = (viewStage.rawValue, tableTakeover)
+    (coded.isTable, coded.kindSinceMs) = (consumerKind.isTable, consumerKind.sinceMs)
     if let viewHorizon { coded.viewHorizon = CodedPosition(viewHorizon) }
     if let startLimit { coded.startLimit = MessageSet(through: startLimit).coded }
     coded.early = early.sorted { $0.key < $1.key }.map { reporter, set in
@@ -239,6 +241,7 @@ extension ReplicaRecord {
       try SubscriptionGeneration(coded.generation), start: coded.hasStart ? try MessageSet(coded.start).ends : nil,
       anchor: coded.hasAnchor ? coded.anchor.position : markDelete)
     (hasPassedUnacknowledged, tableTakeover) = (coded.hasPassedUnacknowledged, coded.tableTakeover)
+    consumerKind = ConsumerKind(isTable: coded.isTable, sinceMs: coded.kindSinceMs)
     guard coded.hasAnchor else { return }
     if coded.hasExcluded { resolve(anchor: try MessageSet(coded.excluded).ends) }
     (translated, lastLocal) = (coded.translated.position, coded.lastLocal.position)

@@ -49,6 +49,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
         "failed to read the replication state of a subscription; replicating it from its current position",
         metadata: ["topic": "\(subscription.topic)", "subscription": "\(subscription.name)", "reason": "\(error)"])
     }
+    _ = record.consumerKind.follow(subscription)
     save()
   }
 
@@ -89,10 +90,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
   var readsView: Bool {
     subscription?.activeConsumer?.options.wantsCompacted ?? (viewStart != nil || record.viewHorizon != nil)
   }
-  /// Whether its consumer reads compacted, or the last one that is known did.
-  package var hasTableConsumer: Bool {
-    subscription?.activeConsumer?.options.wantsCompacted ?? (record.viewHorizon != nil)
-  }
+  /// Whether its last consumer, in any region, read compacted.
+  package var hasTableConsumer: Bool { record.consumerKind.isTable }
+  /// Whether the cursor has ever passed a message that another region's copy may still need.
+  package var hasPassedUnacknowledged: Bool { record.hasPassedUnacknowledged }
+  /// Whether a `readCompacted` consumer has attached in this epoch, which a forced failover began.
+  var replaysAfterTakeover: Bool { record.tableTakeover > 0 && Int(record.tableTakeover) == failoverEpoch() }
   /// Whether the cursor still has entries that a consumer was not sent because compaction had removed them.
   var isWithinView: Bool { record.viewHorizon.map { viewStart != nil || cursor.markDelete < $0 } ?? false }
   var viewStart: Position? { CompactedStart.position(of: cursor) }
@@ -173,6 +176,13 @@ package final class SubscriptionReplica: @unchecked Sendable {
     }
     record.viewHorizon = horizon
     save()
+  }
+
+  /// A consumer has attached.
+  package func consumerAttached() {
+    guard let subscription, record.consumerKind.follow(subscription) else { return }
+    save()
+    reporter.changed()
   }
 
   /// A `readCompacted` consumer is about to attach.
@@ -323,7 +333,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       acknowledged: acknowledged.removeOldest(bytes: ReplicaRecord.maximumEarlyBytes / 2),
       isFlagged: subscription.isFlaggedReplicated, isResync: true,
       properties: subscription.properties.isEmpty ? [] : SubscriptionProperties.encode(subscription.properties),
-      wantsSave: true, idFloor: idFloor.level,
+      wantsSave: true, consumerKind: record.consumerKind, idFloor: idFloor.level,
       // It waits for nothing, but a copy that has missed intents must not believe it.
       barrier: cursor.properties[.hasIntents] == nil ? nil : ReportBarrier(intents: [:], delivered: [:]))
     return SubscriptionReport(subscription.name, .progress(progress))
@@ -348,6 +358,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
     -> SubscriptionReply
   {
     idFloor.raise(to: progress.idFloor)
+    if record.consumerKind.merge(progress.consumerKind) {
+      save()
+      reporter.changed()
+    }
     // Afterwards, so that they do not get the messages that this report acknowledges.
     defer { disconnectConsumersBelowFloor() }
     var isRestarted = false
@@ -370,6 +384,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     }
     let revision = revision
     var rest = replaysTable(in: epoch) ? MessageSet() : progress.acknowledged
+    if replaysAfterTakeover { reporter.ignored(progress.acknowledged, of: region) }
     let inputs: MessageSet = doubted.messages(
       among: distrusted?.including(rest, from: region) ?? rest, reportedBy: region)
     if place != nil || !inputs.isEmpty, distrusted == nil { distrusted = DistrustedReports(index, cursor) }

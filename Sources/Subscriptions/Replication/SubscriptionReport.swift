@@ -34,6 +34,7 @@ package struct SubscriptionReport: Hashable, Sendable {
     var wantsSave: Bool = false
     var readsView: Bool = false
     var skippedView: Bool = false
+    var consumerKind: ConsumerKind = ConsumerKind()
     var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
     package var barrier: ReportBarrier?
 
@@ -70,7 +71,7 @@ package struct SubscriptionReport: Hashable, Sendable {
     let coded = try CodedReport(serializedBytes: bytes)
     try TextLimits.check(coded.subscription, "subscription name")
     try TextLimits.check(SubscriptionProperties.decode(Array(coded.properties)), "subscription properties")
-    let times = [coded.deletedEpoch, coded.generation.epoch, coded.generation.startedAtMs]
+    let times = [coded.deletedEpoch, coded.generation.epoch, coded.generation.startedAtMs, coded.kindSinceMs]
     guard times.allSatisfy({ SubscriptionGeneration.validTimes.contains($0) }) else {
       throw InvalidReport("an epoch is out of range")
     }
@@ -91,7 +92,9 @@ package struct SubscriptionReport: Hashable, Sendable {
           generation: try SubscriptionGeneration(coded.generation), start: try MessageSet(coded.start).ends,
           acknowledged: try MessageSet(coded.acknowledged), isFlagged: coded.isFlagged, isResync: coded.isResync,
           properties: Array(coded.properties), wantsSave: coded.wantsSave, readsView: coded.readsView,
-          skippedView: coded.skippedView, idFloor: MessageIDLevel(rawValue: coded.idFloor), barrier: barrier))
+          skippedView: coded.skippedView,
+          consumerKind: ConsumerKind(isTable: coded.isTable, sinceMs: coded.kindSinceMs),
+          idFloor: MessageIDLevel(rawValue: coded.idFloor), barrier: barrier))
   }
 
   package var encoded: [UInt8] { coded.encoded }
@@ -108,6 +111,7 @@ package struct SubscriptionReport: Hashable, Sendable {
       (coded.acknowledged, coded.properties) = (progress.acknowledged.coded, .init(progress.properties))
       (coded.isFlagged, coded.isResync, coded.wantsSave) = (progress.isFlagged, progress.isResync, progress.wantsSave)
       (coded.readsView, coded.skippedView) = (progress.readsView, progress.skippedView)
+      (coded.isTable, coded.kindSinceMs) = (progress.consumerKind.isTable, progress.consumerKind.sinceMs)
       coded.idFloor = progress.idFloor.rawValue
       if let barrier: ReportBarrier = progress.barrier {
         coded.barrier = MessageSet(through: barrier.intents).coded

@@ -17,6 +17,9 @@ package final class SubscriptionReporter: @unchecked Sendable {
     var backlogEntries: Int64?
     /// What the copy excludes, and the last entry that was unacknowledged here when that became known.
     var excluded: (vector: OriginVector, lastUnacknowledged: Position?)?
+    /// The ends of its acknowledgements that a table repeats here after a forced failover, and likewise the last such entry.
+    var ignored: OriginVector = [:]
+    var repeated: (vector: OriginVector, lastUnacknowledged: Position?)?
     /// Set after a provisional reply.
     var doubt: (askAt: NIODeadline, problem: String?)?
   }
@@ -59,10 +62,19 @@ package final class SubscriptionReporter: @unchecked Sendable {
 
   func add(_ acknowledged: MessageSet) { updateAll { $0.outbox.add(acknowledged) } }
 
+  /// A table that moved to the region now would keep the old values that it has repeated here.
+  func ignored(_ acknowledged: MessageSet, of region: String) {
+    guard let old: OriginVector = peers[region]?.ignored else { return }
+    let all: OriginVector = old.merging(acknowledged.ends, uniquingKeysWith: max)
+    guard all != old, all.count <= MessageSet.maximumOrigins else { return }
+    peers[region]?.ignored = all
+    changed()
+  }
+
   func restart() {
     updateAll {
       $0.outbox.restart(now: .now())
-      $0.excluded = nil
+      ($0.excluded, $0.ignored, $0.repeated) = (nil, [:], nil)
     }
     wake()
   }
@@ -141,6 +153,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
     let subscription = try replica.require(revision)
     var progress = SubscriptionReport.Progress(generation: replica.generation, start: replica.record.start ?? [:])
     (progress.readsView, progress.skippedView) = (replica.readsView, replica.record.viewStage == .skipped)
+    progress.consumerKind = replica.record.consumerKind
     collect()
     if peers[region]?.lacksHoles == true, !replica.isWithinView {
       peers[region]?.lacksHoles = false
@@ -219,6 +232,12 @@ package final class SubscriptionReporter: @unchecked Sendable {
     if let last = peer.excluded?.lastUnacknowledged, done < last {
       stats.wouldSkip = true
       stats.problem = "the copy in \(region) starts after messages that are still unacknowledged here, up to \(last)"
+    } else if subscription.replica?.replaysAfterTakeover == true, let last = peer.repeated?.lastUnacknowledged,
+      done < last
+    {
+      stats.wouldSkip = true
+      stats.problem =
+        "the copy in \(region) has acknowledged messages that the readCompacted consumer must repeat here, up to \(last)"
     }
     return stats
   }
@@ -269,10 +288,24 @@ package final class SubscriptionReporter: @unchecked Sendable {
 
   /// Finds out whether the copy has started after entries that are unacknowledged here.
   private func compare(_ excluded: OriginVector, of region: String, with replica: SubscriptionReplica) async throws {
-    guard peers[region]?.excluded?.vector != excluded else { return }
+    if peers[region]?.excluded?.vector != excluded {
+      let last: Position? = try await lastUnacknowledged(through: excluded, of: region, in: replica)
+      peers[region]?.excluded = (excluded, last)
+    }
+    guard replica.replaysAfterTakeover, let ignored: OriginVector = peers[region]?.ignored else { return }
+    // The rest may arrive late.
+    let arrived: OriginVector = ignored.lowered(to: replica.index.head.watermarks)
+    guard peers[region]?.repeated?.vector != arrived else { return }
+    let last: Position? = try await lastUnacknowledged(through: arrived, of: region, in: replica)
+    peers[region]?.repeated = (arrived, last)
+  }
+
+  private func lastUnacknowledged(through vector: OriginVector, of region: String, in replica: SubscriptionReplica)
+    async throws -> Position?
+  {
     let revision = replica.revision
     let cursor = try replica.require(revision).cursor
-    var set = MessageSet(through: excluded)
+    var set = MessageSet(through: vector)
     set.remove(through: replica.record.start ?? [:])
     var last: Position?
     if let place = replica.viewStart, !set.isEmpty {
@@ -292,6 +325,6 @@ package final class SubscriptionReporter: @unchecked Sendable {
       }
     }
     try replica.require(revision)
-    peers[region]?.excluded = (excluded, last)
+    return last
   }
 }

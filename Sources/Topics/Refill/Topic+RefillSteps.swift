@@ -42,6 +42,7 @@ extension Topic {
           report: report.map { Data($0.encoded).base64EncodedString() })
         if subscription.isReplicationTurnedOff { described.isExempt = true }
         if subscription.replica?.hasTableConsumer == true { described.isTable = true }
+        if subscription.replica?.hasPassedUnacknowledged == true { described.hasDiscarded = true }
         for other in topic.subscriptionSync.copies(of: subscription) ?? [] where other.wouldSkip == true {
           described.skippedIn = (described.skippedIn ?? []) + [other.region]
         }

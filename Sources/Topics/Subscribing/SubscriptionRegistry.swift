@@ -100,6 +100,7 @@ package struct SubscriptionRegistry: Sendable {
         // Its client would discard the shared IDs once the namespace has caught up with its epoch.
         if options.isInSeries, options.idEpoch != spec.options.idEpoch { topic.marks.note(.rivalActivation) }
         subscription.noteUse()
+        subscription.replica?.consumerAttached()
         topic.subscriptionSync.noteConsumers(of: subscription)
         if spec.type == .shared || spec.type == .keyShared {
           RoleHolders.probePredecessor(of: consumer, among: subscription.consumers)

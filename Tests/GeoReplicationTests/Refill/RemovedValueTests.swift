@@ -66,9 +66,9 @@ import TopicLog
   }
 
   /// Returns the backlog that a `readCompacted` consumer starts with.
-  private func backlog(ofTableIn copy: SubscriptionCopy) async throws -> [String] {
+  private func backlog(ofTableIn copy: SubscriptionCopy, readsCompacted: Bool = true) async throws -> [String] {
     var options = ConsumerOptions(consumerID: 2, name: "table")
-    options.wantsCompacted = true
+    options.wantsCompacted = readsCompacted
     let spec = SubscribeSpec(
       subscription: "s", type: .exclusive, options: options, isDurable: true, initial: .earliest, rollbackSeconds: 0,
       isReplicated: true, properties: [:])
@@ -136,15 +136,41 @@ import TopicLog
     }
   }
 
-  @Test func aTableThatLagsDoesNotStopARefill() async throws {
+  @Test func onlyTheLastConsumerDecidesWhetherALaggingSubscriptionStopsARefill() async throws {
     try await withRemovedValue { mesh, us, ap in
-      try await ap.subscribe()
-      for region in ["eu", "us"] { try await ap.topic.subscriptionSync.flush(to: region) }
-      let eu = try SubscriptionCopy(mesh["eu"])
-      let subscription = try await eu.subscription
-      try await eu.topic.onLoop { _ in subscription.replica?.readView(through: .earliest, nowMs: 0) }
-      let plan = try await mesh.refiller(of: "us").plan(mesh.order("us"))
-      #expect(plan.refusal == nil && plan.warnings == [])
+      func plan() async throws -> RefillPlan {
+        for (copy, others) in [(us, ["eu", "ap"]), (ap, ["eu", "us"])] {
+          for region in others { try await copy.topic.subscriptionSync.flush(to: region) }
+        }
+        return try await mesh.refiller(of: "us").plan(mesh.order("us"))
+      }
+      try await us.subscribe()
+      _ = try await backlog(ofTableIn: us)
+      let ofTable = try await plan()
+      #expect(ofTable.refusal == nil && ofTable.warnings == [])
+      // The other regions would know that after the loss of `us`.
+      let subscription = try await ap.subscription
+      #expect(try await ap.topic.perform { _ in subscription.replica?.hasTableConsumer } == true)
+
+      _ = try await backlog(ofTableIn: ap, readsCompacted: false)
+      try await ap.topic.subscriptionSync.flush(to: "us")
+      #expect(try await plan().refusal?.contains("eu may have compacted away") == true)
+    }
+  }
+
+  @Test func aRefillWarnsOfASourceThatHasExpiredWhatAnotherCopyKeeps() throws {
+    func copy(hasDiscarded: Bool?, isTable: Bool? = nil) -> RefillTopic {
+      var (copy, subscription) = (RefillTopic(), RefillTopic.Subscription(name: "s", properties: [:], report: ""))
+      (subscription.hasDiscarded, subscription.isTable) = (hasDiscarded, isTable)
+      (copy.table, copy.subscriptions) = (RefillTopic.Table(beganLate: false), [subscription])
+      return copy
+    }
+    var topic = RefillPlan.Copies(try GeoPair.topic("t"))
+    topic.sources = ["eu": copy(hasDiscarded: true), "ap": copy(hasDiscarded: nil)]
+    #expect(topic.viewMayOmitExpired(in: "eu") && !topic.viewMayOmitExpired(in: "ap"))
+    for other in [copy(hasDiscarded: true), copy(hasDiscarded: nil, isTable: true)] {
+      topic.sources["ap"] = other
+      #expect(!topic.viewMayOmitExpired(in: "eu"))
     }
   }
 
