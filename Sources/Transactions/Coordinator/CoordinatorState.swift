@@ -44,7 +44,8 @@ package struct CoordinatorState: Sendable {
   package func lossRecords(nowMs: Int64) -> [CoordinatorRecord] {
     var numbers: TransactionNumbers = own.numbers
     guard let next: UInt64 = numbers.next(nowMs: nowMs)?.number else { return [] }
-    return [.forgot(next - 1)]
+    // Standbys delegate their IDs. The first record is for a release that does not know the second's tag.
+    return [.forgot(next - 1), .forgot(TransactionNumbers.withAnyTag(next - 1))]
   }
 
   package var needsTicks: Bool { !own.isEmpty || !replicas.isEmpty || !parked.isEmpty }

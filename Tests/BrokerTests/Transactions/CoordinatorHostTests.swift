@@ -9,9 +9,9 @@ import TestSupport
 import Testing
 import TopicLog
 import Topics
-import Transactions
 
 @testable import Broker
+@testable import Transactions
 
 extension Broker {
   /// Repeats the request after a temporary failure, as a session does.
@@ -138,12 +138,15 @@ extension Broker {
         try await CoordinatorJournal.open(1, loader: loader, on: loop) {}
       }.value
       await successor.close()
-      var forgotten: UInt64 = 0
+      var outcomes = OutcomeStore(maximumRuns: 10)
       for item in history.checkpoint ?? [] {
-        for case .forgot(let number) in try CoordinatorLog.records(in: item) { forgotten = number }
+        for case .forgot(let number) in try CoordinatorLog.records(in: item) { outcomes.forget(through: number) }
       }
-      #expect(lost.number <= forgotten)
-      #expect(forgotten < later.number)
+      // Other regions' IDs have other tags.
+      for tag: UInt64 in [0, 1 << 47] {
+        #expect(outcomes.mayHaveForgotten(TransactionID(coordinator: 1, number: lost.number ^ tag)))
+        #expect(!outcomes.mayHaveForgotten(TransactionID(coordinator: 1, number: later.number ^ tag)))
+      }
     }
   }
 

@@ -8,6 +8,12 @@ import Testing
 @Suite(.oneCore) struct OutcomeEvictionTests {
   func key(_ number: UInt64) -> TransactionKey { TransactionKey(TransactionID(coordinator: 0, number: number)) }
 
+  @Test func anEvictedDenialMakesNoTransactionForgotten() {
+    var outcomes = OutcomeStore(maximumRuns: 4)
+    for number in UInt64(1)...20 { outcomes.insert(key(1000 * number).denial, .aborted, atMs: Int64(number)) }
+    #expect(outcomes.runCount < 20 && !outcomes.mayHaveForgotten(key(1 << 47 | 5).id))
+  }
+
   @Test func aRegionCannotEvictOutcomesByAsking() throws {
     let active = NamespaceStanding(activeRegion: "us")
     let (asked, other) = (CoordinatorBench.a.namespace, CoordinatorBench.other.namespace)

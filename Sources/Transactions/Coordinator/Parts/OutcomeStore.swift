@@ -86,7 +86,10 @@ struct OutcomeStore: Sendable {
   }
 
   func mayHaveForgotten(_ id: TransactionID) -> Bool {
-    forgotten[TransactionNumbers.tag(of: id.number)].map { id.number <= $0 } ?? false
+    func isForgotten(_ number: UInt64) -> Bool {
+      forgotten[TransactionNumbers.tag(of: number)].map { number <= $0 } ?? false
+    }
+    return isForgotten(id.number) || isForgotten(TransactionNumbers.withAnyTag(id.number))
   }
 
   mutating func insert(_ key: TransactionKey, following: UInt64 = 0, _ outcome: TransactionOutcome, atMs: Int64) {
@@ -142,7 +145,8 @@ struct OutcomeStore: Sendable {
   private mutating func drop(where isDropped: (Scope, Run) -> Bool) {
     for (scope, list) in runs {
       guard let last = list.last(where: { isDropped(scope, $0) }) else { continue }
-      forget(through: last.last)
+      // Clients choose the numbers of denials, which could pass for the tag that stands for all.
+      if Kind(last) != .denial { forget(through: last.last) }
       let kept: [Run] = list.filter { !isDropped(scope, $0) }
       for run in list where isDropped(scope, run) { tally.count(run, in: scope, by: -1) }
       runs[scope] = kept.isEmpty ? nil : kept

@@ -17,6 +17,9 @@ struct TransactionNumbers: Sendable {
 
   static func tag(of number: UInt64) -> UInt64 { number >> counterBits }
 
+  /// The counter under a tag that no ID has, and that stands for all. Counters follow the clock in every region.
+  static func withAnyTag(_ number: UInt64) -> UInt64 { 1 << 63 | number & (1 << counterBits - 1) }
+
   func hasOwnTag(_ number: UInt64) -> Bool { Self.tag(of: number) == tag }
 
   /// Whether a later transaction may get the number.
