@@ -1,6 +1,7 @@
 """Which value of a key a table holds, when messages reach the regions in different orders."""
 
 import contextlib
+import re
 import shutil
 
 import pulsar
@@ -124,8 +125,12 @@ def test_a_table_that_receives_an_old_value_again_also_receives_the_new_one(tmp_
             if reconnects:
                 consumer.close()
             us.start()
+            # `us` has reported its acknowledgements. Health is not OK until the consumer has repeated the new value.
+            is_current = re.compile(r"prices +us:eu +0\.00s +\d+ +ok")
+            eventually(lambda: is_current.search(sites.run("lag", "--subs", code=None)), within=60)
+            consumer = subscribe(client) if reconnects else consumer
+            assert take(consumer) == b"new"
             sites.run("lag", "--subs", "--until-ok", "--max-wait", "30s")
-            assert take(subscribe(client) if reconnects else consumer) == b"new"
 
 
 def test_event_time_compaction_converges_with_all_regions_active(tmp_path):
