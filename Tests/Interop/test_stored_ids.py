@@ -81,6 +81,9 @@ def test_the_last_id_does_not_fall_when_a_crashed_region_takes_over_again(voters
         assert last_id(drill, "eu") == last
     drill.await_settled("eu")
     eventually(lambda: "will change" not in drill.cli("failover plan", "--to=us"), TIMEOUT, 1)
+    # The plan reads that from `eu`, which tells `us` a moment later.
+    record = f"/meridian/v1/namespaces/{drill.namespace}/failover"
+    eventually(lambda: "'isConfirmed': True" in str(voters.us.admin("GET", record)), TIMEOUT)
     with down(voters.eu):
         voters.us.admin("PUT", f"persistent/{drill.namespace}/t/unload")
         assert "will change" not in move(drill, "us", "--force --ignore-problems")
