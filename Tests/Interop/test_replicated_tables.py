@@ -139,6 +139,44 @@ def test_a_failback_waits_for_a_table_that_is_repeating_old_values(table):
     table.settle()
 
 
+@pytest.mark.parametrize("returns", [True, False])
+def test_a_table_that_stops_while_repeating_is_completed_or_reported(table, returns):
+    us, eu = table.pair
+    pairs = [("a", "old"), ("a", "new"), ("b", "1")]
+    # Compaction then keeps the log, which the reset needs.
+    for site in table.pair:
+        compact(site.admin, table.topic)
+    table.consume(us, 0)
+    table.publish(us, pairs)
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+    table.run("failover release {} --yes")
+    eu.kill()
+    table.consume(us, 2)
+    us.admin("PUT", f"{path(table.topic)}/unload")
+    us.kill()
+    eu.start()
+    assert table.consume(eu, 1) == pairs[:1]
+    us.start()
+
+    def shows(text):
+        eventually(lambda: text in table.run("lag --subs --namespace {}", code=None), within=60)
+
+    shows("must repeat here")
+    if returns:
+        assert table.consume(eu, 2) == pairs[1:]
+    else:
+        assert table.consume(us, 1) == pairs[2:]
+        shows("may have kept old values")
+        eu.admin("PUT", f"{path(table.topic)}/unload")
+        eu.kill()
+        eu.start()
+        shows("may have kept old values")
+        table.run("topics reset-cursor {}/t -s s --message-id earliest --context eu")
+        table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+        assert table.consume(us, 3) == pairs
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+
+
 def test_a_reader_continues_at_an_id_in_the_view(table):
     us, eu = table.pair
     table.publish(us, keys(range(10), "old") + keys(range(10), "new"))

@@ -45,11 +45,14 @@ extension Subscription {
       let facts: EntryFacts = EntryFacts(entry.payload, needsKey: filter != nil)
       let remaining: [Int64]? = compacted.remainingBits(of: entry, messages: facts.messages)
       let messages: Int = remaining?.setBits ?? facts.messages
-      replica?.applyEarly(to: entry)
+      let origin: OriginRun? = replica?.applyEarly(to: entry)
       if facts.isMarker || messages == 0 {
         if !facts.isMarker || replica?.pass(entry) != false { _ = cursor.acknowledge(entry.position) }
       } else if !compacted.isAcknowledged(entry.position), filter?.contains(facts.keyHash) != false {
         guard case .deliver = single.offer(messages: messages) else { break }
+        if let origin {
+          replica?.sendsToTable(origin, isFirst: consumer.outgoing.isEmpty && consumer.firstSentMs == nil)
+        }
         if consumer.outgoing.isEmpty { touched.append(consumer) }
         readAhead.delivered(messages: messages)
         if facts.isChunk { watch(chunk: entry, facts) }

@@ -164,6 +164,128 @@ struct CodedGeneration: Message {
   }
 }
 
+/// See TableRuns.
+struct CodedTableRuns: Message {
+  var runs: [CodedTableRuns.Run] = []
+  var dropped: CodedMessages { get { _dropped?.value ?? CodedMessages() } set { _dropped = Boxed(newValue) } }
+  var hasDropped: Bool { _dropped != nil }
+  mutating func clearDropped() { _dropped = nil }
+  var unknownFields = UnknownFields()
+  init() {}
+  private var _dropped: Boxed<CodedMessages>?
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&self.runs)
+      case 18: try reader.message(&_dropped)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.message(18, _dropped)
+    for value in self.runs.reversed() { writer.message(10, value) }
+  }
+
+  struct Run: Message {
+    var region: String = ""
+    var beganMs: Int64 = 0
+    var lastMs: Int64 = 0
+    var start: CodedMessages { get { _start?.value ?? CodedMessages() } set { _start = Boxed(newValue) } }
+    var hasStart: Bool { _start != nil }
+    mutating func clearStart() { _start = nil }
+    var through: CodedMessages { get { _through?.value ?? CodedMessages() } set { _through = Boxed(newValue) } }
+    var hasThrough: Bool { _through != nil }
+    mutating func clearThrough() { _through = nil }
+    var unknownFields = UnknownFields()
+    init() {}
+    private var _start: Boxed<CodedMessages>?
+    private var _through: Boxed<CodedMessages>?
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: self.region = try reader.string("Run.region")
+        case 16: self.beganMs = try reader.int64()
+        case 24: self.lastMs = try reader.int64()
+        case 34: try reader.message(&_start)
+        case 42: try reader.message(&_through)
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      writer.message(42, _through)
+      writer.message(34, _start)
+      if self.lastMs != 0 { writer.int64(24, self.lastMs) }
+      if self.beganMs != 0 { writer.int64(16, self.beganMs) }
+      if !self.region.isEmpty { writer.string(10, self.region) }
+    }
+  }
+}
+
+/// See TableHistory.
+struct CodedTableHistory: Message {
+  var others: CodedTableRuns { get { _others?.value ?? CodedTableRuns() } set { _others = Boxed(newValue) } }
+  var hasOthers: Bool { _others != nil }
+  mutating func clearOthers() { _others = nil }
+  var own: CodedTableRuns.Run { get { _own?.value ?? CodedTableRuns.Run() } set { _own = Boxed(newValue) } }
+  var hasOwn: Bool { _own != nil }
+  mutating func clearOwn() { _own = nil }
+  var isFollowing: Bool = false
+  var since: CodedMessages { get { _since?.value ?? CodedMessages() } set { _since = Boxed(newValue) } }
+  var hasSince: Bool { _since != nil }
+  mutating func clearSince() { _since = nil }
+  var sent: CodedMessages { get { _sent?.value ?? CodedMessages() } set { _sent = Boxed(newValue) } }
+  var hasSent: Bool { _sent != nil }
+  mutating func clearSent() { _sent = nil }
+  var owed: CodedMessages { get { _owed?.value ?? CodedMessages() } set { _owed = Boxed(newValue) } }
+  var hasOwed: Bool { _owed != nil }
+  mutating func clearOwed() { _owed = nil }
+  var skipped: Bool = false
+  var unknownFields = UnknownFields()
+  init() {}
+  private var _others: Boxed<CodedTableRuns>?
+  private var _own: Boxed<CodedTableRuns.Run>?
+  private var _since: Boxed<CodedMessages>?
+  private var _sent: Boxed<CodedMessages>?
+  private var _owed: Boxed<CodedMessages>?
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&_others)
+      case 18: try reader.message(&_own)
+      case 24: self.isFollowing = try reader.bool()
+      case 34: try reader.message(&_since)
+      case 42: try reader.message(&_sent)
+      case 50: try reader.message(&_owed)
+      case 56: self.skipped = try reader.bool()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    if self.skipped { writer.bool(56, self.skipped) }
+    writer.message(50, _owed)
+    writer.message(42, _sent)
+    writer.message(34, _since)
+    if self.isFollowing { writer.bool(24, self.isFollowing) }
+    writer.message(18, _own)
+    writer.message(10, _others)
+  }
+}
+
 struct CodedReport: Message {
   var subscription: String { get { fields.value._subscription } _modify { yield &fields.value._subscription } }
   /// Not 0: the subscription was deleted at this epoch, and only next_failover_epoch is set as well.
@@ -193,6 +315,9 @@ struct CodedReport: Message {
   /// See ConsumerKind.
   var isTable: Bool { get { fields.value._isTable } _modify { yield &fields.value._isTable } }
   var kindSinceMs: Int64 { get { fields.value._kindSinceMs } _modify { yield &fields.value._kindSinceMs } }
+  var tableRuns: CodedTableRuns { get { fields.value._tableRuns?.value ?? CodedTableRuns() } set { fields.value._tableRuns = Boxed(newValue) } }
+  var hasTableRuns: Bool { fields.value._tableRuns != nil }
+  mutating func clearTableRuns() { fields.value._tableRuns = nil }
   /// The highest level of message ids that was acknowledged cumulatively in any region. See MessageIDLevel.
   var idFloor: Int64 { get { fields.value._idFloor } _modify { yield &fields.value._idFloor } }
   /// Set if the acknowledgements may include those of atomic transactions, whose intents lie within it. See ReportBarrier.
@@ -232,6 +357,7 @@ struct CodedReport: Message {
     var _skippedView: Bool = false
     var _isTable: Bool = false
     var _kindSinceMs: Int64 = 0
+    var _tableRuns: Boxed<CodedTableRuns>?
     var _idFloor: Int64 = 0
     var _barrier: Boxed<CodedMessages>?
     var _delivered: Boxed<CodedMessages>?
@@ -255,6 +381,7 @@ struct CodedReport: Message {
         case 88: _skippedView = try reader.bool()
         case 96: _isTable = try reader.bool()
         case 104: _kindSinceMs = try reader.int64()
+        case 114: try reader.message(&_tableRuns)
         case 160: _idFloor = try reader.int64()
         case 170: try reader.message(&_barrier)
         case 178: try reader.message(&_delivered)
@@ -275,6 +402,7 @@ struct CodedReport: Message {
       writer.message(178, _delivered)
       writer.message(170, _barrier)
       if _idFloor != 0 { writer.int64(160, _idFloor) }
+      writer.message(114, _tableRuns)
       if _kindSinceMs != 0 { writer.int64(104, _kindSinceMs) }
       if _isTable { writer.bool(96, _isTable) }
       if _skippedView { writer.bool(88, _skippedView) }
@@ -490,6 +618,9 @@ struct CodedRecord: Message {
   var mayHaveRelayedHoles: Bool { get { fields.value._mayHaveRelayedHoles } _modify { yield &fields.value._mayHaveRelayedHoles } }
   var isTable: Bool { get { fields.value._isTable } _modify { yield &fields.value._isTable } }
   var kindSinceMs: Int64 { get { fields.value._kindSinceMs } _modify { yield &fields.value._kindSinceMs } }
+  var table: CodedTableHistory { get { fields.value._table?.value ?? CodedTableHistory() } set { fields.value._table = Boxed(newValue) } }
+  var hasTable: Bool { fields.value._table != nil }
+  mutating func clearTable() { fields.value._table = nil }
   var unknownFields: UnknownFields { get { fields.value.unknownFields } set { fields.value.unknownFields = newValue } }
   init() {}
   private var fields = Boxed(Fields())
@@ -515,6 +646,7 @@ struct CodedRecord: Message {
     var _mayHaveRelayedHoles: Bool = false
     var _isTable: Bool = false
     var _kindSinceMs: Int64 = 0
+    var _table: Boxed<CodedTableHistory>?
 
     mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
       while let tag = try reader.tag() {
@@ -539,6 +671,7 @@ struct CodedRecord: Message {
         case 120: _mayHaveRelayedHoles = try reader.bool()
         case 128: _isTable = try reader.bool()
         case 136: _kindSinceMs = try reader.int64()
+        case 146: try reader.message(&_table)
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -547,6 +680,7 @@ struct CodedRecord: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      writer.message(146, _table)
       if _kindSinceMs != 0 { writer.int64(136, _kindSinceMs) }
       if _isTable { writer.bool(128, _isTable) }
       if _mayHaveRelayedHoles { writer.bool(120, _mayHaveRelayedHoles) }

@@ -11,6 +11,15 @@ extension OriginVector {
     for (origin, position) in self { result[origin] = other[origin].map { Swift.min(position, $0) } }
     return result
   }
+
+  /// Takes the higher position of each origin, up to the number of origins that can be stored.
+  mutating func raise(to other: OriginVector) {
+    for (origin, position) in other where self[origin] != nil || count < MessageSet.maximumOrigins {
+      self[origin] = Swift.max(position, self[origin] ?? position)
+    }
+  }
+
+  func exceeds(_ other: OriginVector) -> Bool { contains { $0.value > other[$0.key] ?? .earliest } }
 }
 
 /// A set of messages, named by their positions in their origins' logs, so that it means the same in every region.

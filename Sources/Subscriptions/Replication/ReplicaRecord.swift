@@ -43,6 +43,7 @@ struct ReplicaRecord: Hashable, Sendable {
   /// That region can omit a value that it has compacted away, so the consumer would get it without its replacement.
   var mayHaveRelayedHoles: Bool = false
   var consumerKind: ConsumerKind = ConsumerKind()
+  var table: TableHistory = TableHistory()
   /// Where the span of the next local entry starts.
   private var lastLocal: Position
   /// Local positions after `translated` that the cursor passed without an acknowledgement.
@@ -227,6 +228,7 @@ extension ReplicaRecord {
     (coded.hasPassedUnacknowledged, coded.mayHaveRelayedHoles) = (hasPassedUnacknowledged, mayHaveRelayedHoles)
     (coded.viewStage, coded.tableTakeover) = (viewStage.rawValue, tableTakeover)
     (coded.isTable, coded.kindSinceMs) = (consumerKind.isTable, consumerKind.sinceMs)
+    if let table: CodedTableHistory = table.coded { coded.table = table }
     if let viewHorizon { coded.viewHorizon = CodedPosition(viewHorizon) }
     if let startLimit { coded.startLimit = MessageSet(through: startLimit).coded }
     coded.early = early.sorted { $0.key < $1.key }.map { reporter, set in
@@ -247,6 +249,7 @@ extension ReplicaRecord {
     (translated, lastLocal) = (coded.translated.position, coded.lastLocal.position)
     (expired, acknowledged, early) = (try SpanSet(bounds: coded.expired), try MessageSet(coded.acknowledged), [:])
     (viewStage, mayHaveRelayedHoles) = (ViewStage(rawValue: coded.viewStage) ?? .passed, coded.mayHaveRelayedHoles)
+    if coded.hasTable { table = try TableHistory(coded.table) }
     if coded.hasViewHorizon { viewHorizon = coded.viewHorizon.position }
     if coded.hasStartLimit { startLimit = try MessageSet(coded.startLimit).ends }
     for part in coded.early { early[part.reporter] = try MessageSet(part.messages) }

@@ -31,6 +31,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private var distrusted: DistrustedReports?
   private var savedRevision: UInt64?
   private var hasUnsavedPasses: Bool = false
+  /// The mark-delete position at which a table's run began, until it is translated.
+  private var runStart: Position?
+  /// They must repeat their acknowledgements once the table has left.
+  private var ignoredRegions: Set<String> = []
   private var acknowledgementStyle: (individual: Bool, cumulative: Bool) = (false, false)
 
   /// Continues from the cursor's record. Without one, the subscription starts at the cursor's position in `generation`.
@@ -94,8 +98,11 @@ package final class SubscriptionReplica: @unchecked Sendable {
   package var hasTableConsumer: Bool { record.consumerKind.isTable }
   /// Whether the cursor has ever passed a message that another region's copy may still need.
   package var hasPassedUnacknowledged: Bool { record.hasPassedUnacknowledged }
-  /// Whether a `readCompacted` consumer has attached in this epoch, which a forced failover began.
-  var replaysAfterTakeover: Bool { record.tableTakeover > 0 && Int(record.tableTakeover) == failoverEpoch() }
+  /// Whether a `readCompacted` consumer may have been sent values here that it had already replaced in another region. That
+  /// region's acknowledgements would keep it from receiving the newer values again.
+  var replaysTable: Bool { hasTakenOverTable(in: failoverEpoch()) || hasTableConsumer && record.table.target != nil }
+  /// Whether that consumer did not get the newer values again.
+  var hasStaleTable: Bool { hasTableConsumer && record.table.hasSkipped }
   /// Whether the cursor still has entries that a consumer was not sent because compaction had removed them.
   var isWithinView: Bool { record.viewHorizon.map { viewStart != nil || cursor.markDelete < $0 } ?? false }
   var viewStart: Position? { CompactedStart.position(of: cursor) }
@@ -105,6 +112,11 @@ package final class SubscriptionReplica: @unchecked Sendable {
   func acknowledged(markDeleteBefore: Position, isCumulative: Bool) {
     if isCumulative { acknowledgementStyle.cumulative = true } else { acknowledgementStyle.individual = true }
     if cursor.markDelete != markDeleteBefore { acknowledgedThrough = cursor.markDelete }
+    consumed()
+  }
+
+  private func consumed() {
+    if record.table.isRunning, let subscription { record.table.acknowledged(nowMs: subscription.wallClockMs()) }
     reporter.changed()
   }
 
@@ -193,13 +205,29 @@ package final class SubscriptionReplica: @unchecked Sendable {
     if let takeover { record.tableTakeover = UInt32(clamping: takeover) }
     defer { save() }
     guard record.mayHaveRelayedHoles, let subscription, subscription.consumers.isEmpty else { return }
-    record.mayHaveRelayedHoles = false
-    // The inputs of committed transactions are never repeated.
-    guard !isHandedOver, hasHoles, cursor.properties[.hasIntents] == nil else { return }
+    let mayLackValues: Bool = !isHandedOver && hasHoles
+    // The inputs of committed transactions are never repeated. Dispatch then finds out whether an operator has to decide.
+    record.mayHaveRelayedHoles = mayLackValues && cursor.properties[.hasIntents] != nil
+    guard mayLackValues, !record.mayHaveRelayedHoles else { return }
     let place: Position? = viewStart
     cursor.rewind(to: place ?? cursor.markDelete.successor)
     CompactedStart.set(place, of: cursor)
     subscription.rewind()
+  }
+
+  /// A `readCompacted` consumer is about to be sent an entry.
+  func sendsToTable(_ entry: OriginRun, isFirst: Bool) {
+    let begins: Bool = isFirst || !record.table.isRunning
+    defer { if begins { save() } }
+    if begins, let subscription {
+      record.table.begin(in: index.local.region, after: record.acknowledged.ends, nowMs: subscription.wallClockMs())
+      (runStart, savedRevision) = (viewStart == nil ? cursor.markDelete : nil, nil)
+      reporter.changed()
+    }
+    record.table.send(entry.originFirst, of: entry.origin)
+    guard record.mayHaveRelayedHoles else { return }
+    record.mayHaveRelayedHoles = hasHoles
+    if hasHoles, record.table.wasConsumed(entry.originFirst, of: entry.origin) { record.table.hasSkipped = true }
   }
 
   /// Whether an entry after the first unacknowledged one is acknowledged.
@@ -217,7 +245,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// A `readCompacted` consumer has passed entries, including those that compaction removed.
   func passedCompacted() {
     if record.viewStage == .reading || record.excluded == nil { view.consumedBefore = viewStart }
-    reporter.changed()
+    consumed()
   }
 
   /// The subscription has left the rest of the view unread. That is not an acknowledgement.
@@ -249,9 +277,11 @@ package final class SubscriptionReplica: @unchecked Sendable {
   }
 
   /// Applies what was reported of an entry before it arrived, so that it is not delivered first.
-  func applyEarly(to entry: LogEntry) {
+  @discardableResult
+  func applyEarly(to entry: LogEntry) -> OriginRun {
     let run = OriginRun.read(entry, local: index.local).run
     for (region, set) in record.early { acknowledge([run], in: set, of: region) }
+    return run
   }
 
   // MARK: Translating
@@ -288,14 +318,23 @@ package final class SubscriptionReplica: @unchecked Sendable {
   func translate() async throws -> Bool {
     let (revision, target) = (revision, cursor.markDelete)
     try await prepare()
-    defer { save() }
+    defer {
+      if record.table.isRunning || !record.table.owed.isEmpty {
+        record.table.translated(through: record.acknowledged.ends)
+      }
+      save()
+    }
     if record.viewStage == .reading { try await translateView(revision: revision) }
     for _ in 0..<256 {
       while record.skipExpired() {}
+      if let start: Position = runStart, record.translated >= start {
+        record.table.raiseStart(to: record.acknowledged.ends)
+        runStart = nil
+      }
       guard record.translated < target else { return true }
       let block = try await index.block(after: record.translated)
       try require(revision)
-      let last = min(block?.last ?? target, target)
+      let last = min(block?.last ?? target, target, runStart ?? .latest)
       guard
         index.log.require(
           .noSilentSkip, last <= cursor.markDelete,
@@ -364,7 +403,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     }
     // Afterwards, so that they do not get the messages that this report acknowledges.
     defer { disconnectConsumersBelowFloor() }
-    var isRestarted = false
+    var wantsResync = false
     let isInUse: Bool = subscription?.consumers.isEmpty == false
     switch generation.relation(of: progress.generation, isInUse: isInUse, usedIn: usedInEpoch) {
     case .concurrent:
@@ -372,7 +411,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       return .resync
     case .outdated: return .refused("the subscription was reset more recently in \(generation.region)")
     case .current: break
-    case .startedEarlier: isRestarted = try await extendStart(to: progress)
+    case .startedEarlier: wantsResync = try await extendStart(to: progress)
     case .newer:
       let revision = revision
       let last = try await index.lastPosition(within: progress.start)
@@ -380,11 +419,11 @@ package final class SubscriptionReplica: @unchecked Sendable {
       try restart(progress.generation, start: progress.start, after: last, inView: inView, revision: revision)
       subscription?.forgetIntents()
       subscription?.forgetDroppedChunks()
-      isRestarted = true
+      wantsResync = true
     }
     let revision = revision
-    var rest = replaysTable(in: epoch) ? MessageSet() : progress.acknowledged
-    if replaysAfterTakeover { reporter.ignored(progress.acknowledged, of: region) }
+    var rest: MessageSet = try await admitForTable(progress, from: region, epoch: epoch)
+    if !progress.tableRuns.all.isEmpty, needsIgnored(of: region, epoch: epoch) { wantsResync = true }
     let inputs: MessageSet = doubted.messages(
       among: distrusted?.including(rest, from: region) ?? rest, reportedBy: region)
     if place != nil || !inputs.isEmpty, distrusted == nil { distrusted = DistrustedReports(index, cursor) }
@@ -414,7 +453,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     try await prepare()
     if progress.wantsSave { try await cursor.flush() }
     try require(revision)
-    if isRestarted, !progress.isResync { return .resync }
+    if wantsResync, !progress.isResync { return .resync }
     var excluded: OriginVector = record.excluded ?? [:]
     if progress.readsView, index.history.viewThrough != nil { excluded = excluded.lowered(to: record.start ?? [:]) }
     guard isKept else { return .busy }
@@ -426,12 +465,44 @@ package final class SubscriptionReplica: @unchecked Sendable {
     return .provisional(backlogEntries: cursor.messageBacklog.entries, excluded: excluded, problem: problem)
   }
 
-  /// Whether a `readCompacted` consumer may have been sent values here that it had already replaced in another region. That
-  /// region's acknowledgements would keep it from receiving the newer values again.
-  private func replaysTable(in epoch: Int) -> Bool {
-    if epoch > 0, Int(record.tableTakeover) == epoch { return true }
-    guard let consumer = subscription?.activeConsumer else { return false }
-    return consumer.options.wantsCompacted && consumer.firstSentMs != nil
+  /// Takes a report's runs. Returns its acknowledgements, except those of messages that a table may need here.
+  private func admitForTable(_ progress: SubscriptionReport.Progress, from region: String, epoch: Int) async throws
+    -> MessageSet
+  {
+    let hasRuns: Bool = !progress.tableRuns.all.isEmpty
+    if hasRuns || record.table.isRunning, !isSendingToTable { _ = try await translate() }
+    let old: TableHistory = record.table
+    defer { if record.table != old { save() } }
+    record.table.merge(progress.tableRuns, in: index.local.region, acknowledged: record.acknowledged.ends)
+    let (all, isTakeover): (MessageSet, Bool) = (progress.acknowledged, hasTakenOverTable(in: epoch))
+    let target: OriginVector? = hasTableConsumer ? record.table.target : nil
+    if isTakeover || target != nil {
+      reporter.ignored(all.ends.lowered(to: isTakeover ? all.ends : target ?? [:]), of: region)
+    }
+    var rest: MessageSet = MessageSet()
+    if !isTakeover, !isSendingToTable {
+      rest = all
+      // An earlier release reports no runs, so nothing would show that the consumer has moved there.
+      let isHeld: Bool = target != nil && hasRuns && record.table.hasLastRun
+      if isHeld { rest.remove(through: target ?? [:]) }
+      if !isHeld || !rest.isEmpty { record.table.yield() }
+      if hasRuns, progress.isResync { ignoredRegions.remove(region) }
+    }
+    if hasRuns, rest != all { ignoredRegions.insert(region) }
+    return rest
+  }
+
+  /// Whether a region must repeat the acknowledgements that were ignored for a table, which no longer needs those messages here.
+  private func needsIgnored(of region: String, epoch: Int) -> Bool {
+    guard ignoredRegions.contains(region), !isSendingToTable, !hasTakenOverTable(in: epoch) else { return false }
+    return !(hasTableConsumer && record.table.hasLastRun && record.table.target != nil)
+  }
+
+  /// Whether a `readCompacted` consumer has attached in an epoch that a forced failover began.
+  private func hasTakenOverTable(in epoch: Int) -> Bool { epoch > 0 && Int(record.tableTakeover) == epoch }
+
+  private var isSendingToTable: Bool {
+    subscription?.activeConsumer.map { $0.options.wantsCompacted && $0.firstSentMs != nil } ?? false
   }
 
   /// Acknowledges, up to a local position, the entries for an Apache Pulsar cluster that came from here or from `origins`.
@@ -485,6 +556,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
     try require(revision)
     guard let current = viewStart, next ?? .latest > current else { return }
     CompactedStart.set(next, of: cursor)
+    var owed: MessageSet = record.table.owed
+    if !owed.remove(passed).isEmpty { record.table.hasSkipped = true }
     if next == nil, record.viewStage == .reading { record.viewStage = .passed }
     reporter.add(record.acknowledge(inView: passed))
     save()
@@ -507,6 +580,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private func acknowledge(_ runs: [OriginRun], in set: MessageSet, of region: String) {
     guard let subscription, let block = runs.first?.first else { return }
     let before = cursor.markDelete
+    let owed: Position? = firstOwed(in: runs, reportedBy: region)
     var isChanged = false
     for run in runs {
       run.match(set, of: region) { if subscription.acknowledgeRemotely($0, remaining: $1) { isChanged = true } }
@@ -514,10 +588,27 @@ package final class SubscriptionReplica: @unchecked Sendable {
     if cursor.markDelete != before { acknowledgedThrough = cursor.markDelete }
     guard isChanged else { return }
     reporter.relay(blockOf: block, from: region)
+    if let owed, cursor.isAcknowledged(owed) {
+      record.table.hasSkipped = true
+      save()
+    }
     if !record.mayHaveRelayedHoles, !reporter.isOnlyRegion(region), hasHoles {
       record.mayHaveRelayedHoles = true
       save()
     }
+  }
+
+  /// The first unacknowledged entry that a table had to repeat.
+  private func firstOwed(in runs: [OriginRun], reportedBy region: String) -> Position? {
+    guard !record.table.owed.isEmpty else { return nil }
+    var first: Position?
+    for run in runs where first == nil {
+      run.match(record.table.owed, of: region) { range, _ in
+        let next: Position = cursor.log.position(after: cursor.endOfAcknowledged(after: range.lowerBound.preceding))
+        if first == nil, range.contains(next) { first = next }
+      }
+    }
+    return first
   }
 
   /// A consumer created the subscription here before the older one of another region arrived. Takes over that one's backlog.
@@ -576,7 +667,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     (record, acknowledgedThrough) = (new.following(record), nil)
     revision += 1
     view = ViewReplica(index)
-    distrusted = nil
+    (distrusted, runStart, ignoredRegions) = (nil, nil, [])
     save()
     reporter.restart()
   }

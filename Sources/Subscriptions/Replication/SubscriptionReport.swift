@@ -35,6 +35,7 @@ package struct SubscriptionReport: Hashable, Sendable {
     var readsView: Bool = false
     var skippedView: Bool = false
     var consumerKind: ConsumerKind = ConsumerKind()
+    var tableRuns: TableRuns = TableRuns()
     var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
     package var barrier: ReportBarrier?
 
@@ -94,7 +95,8 @@ package struct SubscriptionReport: Hashable, Sendable {
           properties: Array(coded.properties), wantsSave: coded.wantsSave, readsView: coded.readsView,
           skippedView: coded.skippedView,
           consumerKind: ConsumerKind(isTable: coded.isTable, sinceMs: coded.kindSinceMs),
-          idFloor: MessageIDLevel(rawValue: coded.idFloor), barrier: barrier))
+          tableRuns: try TableRuns(coded.tableRuns), idFloor: MessageIDLevel(rawValue: coded.idFloor), barrier: barrier)
+      )
   }
 
   package var encoded: [UInt8] { coded.encoded }
@@ -112,6 +114,7 @@ package struct SubscriptionReport: Hashable, Sendable {
       (coded.isFlagged, coded.isResync, coded.wantsSave) = (progress.isFlagged, progress.isResync, progress.wantsSave)
       (coded.readsView, coded.skippedView) = (progress.readsView, progress.skippedView)
       (coded.isTable, coded.kindSinceMs) = (progress.consumerKind.isTable, progress.consumerKind.sinceMs)
+      if progress.tableRuns != TableRuns() { coded.tableRuns = progress.tableRuns.coded }
       coded.idFloor = progress.idFloor.rawValue
       if let barrier: ReportBarrier = progress.barrier {
         coded.barrier = MessageSet(through: barrier.intents).coded

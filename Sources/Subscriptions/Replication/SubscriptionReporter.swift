@@ -17,7 +17,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
     var backlogEntries: Int64?
     /// What the copy excludes, and the last entry that was unacknowledged here when that became known.
     var excluded: (vector: OriginVector, lastUnacknowledged: Position?)?
-    /// The ends of its acknowledgements that a table repeats here after a forced failover, and likewise the last such entry.
+    /// The ends of its acknowledgements that a table repeats here, and likewise the last such entry.
     var ignored: OriginVector = [:]
     var repeated: (vector: OriginVector, lastUnacknowledged: Position?)?
     /// Set after a provisional reply.
@@ -63,9 +63,9 @@ package final class SubscriptionReporter: @unchecked Sendable {
   func add(_ acknowledged: MessageSet) { updateAll { $0.outbox.add(acknowledged) } }
 
   /// A table that moved to the region now would keep the old values that it has repeated here.
-  func ignored(_ acknowledged: MessageSet, of region: String) {
+  func ignored(_ ends: OriginVector, of region: String) {
     guard let old: OriginVector = peers[region]?.ignored else { return }
-    let all: OriginVector = old.merging(acknowledged.ends, uniquingKeysWith: max)
+    let all: OriginVector = old.merging(ends, uniquingKeysWith: max)
     guard all != old, all.count <= MessageSet.maximumOrigins else { return }
     peers[region]?.ignored = all
     changed()
@@ -193,7 +193,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
     }
     peers[region]?.isReportHeld = isHeld
     peers[region]?.isReportComplete = blocks.isEmpty && isTranslated && taken?.isAll == true
-    progress.idFloor = replica.idFloor.level
+    (progress.idFloor, progress.tableRuns) = (replica.idFloor.level, replica.record.table.reported)
     return SubscriptionReport(subscription.name, .progress(progress))
   }
 
@@ -232,9 +232,12 @@ package final class SubscriptionReporter: @unchecked Sendable {
     if let last = peer.excluded?.lastUnacknowledged, done < last {
       stats.wouldSkip = true
       stats.problem = "the copy in \(region) starts after messages that are still unacknowledged here, up to \(last)"
-    } else if subscription.replica?.replaysAfterTakeover == true, let last = peer.repeated?.lastUnacknowledged,
-      done < last
-    {
+    } else if subscription.replica?.hasStaleTable == true {
+      stats.wouldSkip = true
+      stats.problem =
+        "its readCompacted consumer may have kept old values after it changed regions. "
+        + "Run `meridian topics reset-cursor` to the earliest message"
+    } else if let last = peer.repeated?.lastUnacknowledged, done < last, subscription.replica?.replaysTable == true {
       stats.wouldSkip = true
       stats.problem =
         "the copy in \(region) has acknowledged messages that the readCompacted consumer must repeat here, up to \(last)"
@@ -292,7 +295,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
       let last: Position? = try await lastUnacknowledged(through: excluded, of: region, in: replica)
       peers[region]?.excluded = (excluded, last)
     }
-    guard replica.replaysAfterTakeover, let ignored: OriginVector = peers[region]?.ignored else { return }
+    guard replica.replaysTable, let ignored: OriginVector = peers[region]?.ignored else { return }
     // The rest may arrive late.
     let arrived: OriginVector = ignored.lowered(to: replica.index.head.watermarks)
     guard peers[region]?.repeated?.vector != arrived else { return }

@@ -222,6 +222,9 @@ private func applied(_ record: ReplicaRecord, onlyForAP: Int64? = nil) -> [Int64
     var progress = SubscriptionReport.Progress(generation: generation, start: [us: at(3), ap: at(.max, .max)])
     for entry in Int64(0)..<5 { progress.acknowledged.insert(us, after: at(3 * entry), through: at(3 * entry + 1)) }
     progress.acknowledged.insert(us, batch: at(2), remaining: [-1, 5])
+    progress.tableRuns = TableRuns(
+      all: [TableRun(region: "us", beganMs: 5, lastMs: 6, start: [us: at(3)], through: [us: at(4)])],
+      dropped: [us: at(1)])
     let report = SubscriptionReport("s", .progress(progress))
     #expect(try SubscriptionReport(decoding: report.encoded) == report)
     var run = stored(0, as: 0, after: -1)

@@ -93,6 +93,22 @@ import TopicLog
     }
   }
 
+  @Test func aTableWithTransactionsIsReportedInsteadOfRewound() async throws {
+    try await withRemovedValue { mesh, us, ap in
+      try await us.subscribe()
+      for region in ["eu", "ap"] { try await us.topic.subscriptionSync.flush(to: region) }
+      try await mesh.cut("us", "ap")
+      try await ap.readTable(["us-0", "us-1", "us-2"])
+      await eventually { try await us.backlog() == ["us-1"] }
+      let subscription = try await us.subscription
+      try await us.topic.onLoop { _ in subscription.requireBarrier() }
+      #expect(try await backlog(ofTableIn: us) == ["us-1"])
+      #expect(try await us.topic.onLoop { _ in subscription.replica?.hasStaleTable } == false)
+      try await us.readTable(["us-1"])
+      #expect(try await us.topic.onLoop { _ in subscription.replica?.hasStaleTable } == true)
+    }
+  }
+
   @Test func aConsumerOfTheLogAcknowledgesNoRemovedValueThatItsRegionNeverGot() async throws {
     try await withRemovedValue(for: ["us", "eu"]) { mesh, us, ap in
       // The view's last entry now follows the removed one.

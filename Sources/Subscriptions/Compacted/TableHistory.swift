@@ -1,0 +1,167 @@
+import Access
+import TopicLog
+
+/// Finds out whether a `readCompacted` consumer has repeated old values without the values that replaced them. A value without I/O.
+///
+/// A consumer that moves ahead of its acknowledgements goes back in the topic. Its table is right again only when it has repeated
+/// everything that earlier runs had acknowledged. Each region judges its own last run, because only it has the log that the run read.
+struct TableHistory: Hashable, Sendable {
+  /// Whether the consumer continued after messages that it had to repeat. Only a new generation clears it.
+  var hasSkipped: Bool = false
+  /// What this region's runs left to repeat, and no later run has begun before. It can include messages that this region never gets.
+  private(set) var owed: MessageSet = MessageSet()
+  /// This region's last run, until it is judged.
+  private var own: TableRun?
+  /// Whether the cursor has moved only for that run's consumer.
+  private var isFollowing: Bool = false
+  /// Where the consumer began in this region, over all its connections since it came here, and how far it was sent messages.
+  private var since: OriginVector = [:]
+  private var sent: OriginVector = [:]
+  /// The oldest first.
+  private var others: TableRuns = TableRuns()
+
+  init() {}
+
+  var reported: TableRuns { TableRuns(all: others.all + (own.map { [$0] } ?? []), dropped: others.dropped) }
+
+  var isRunning: Bool { own != nil && isFollowing }
+
+  /// How far this region's run has yet to come, because it went back: as far as any earlier run, but only to where a later one
+  /// began. Nil if it has come that far.
+  var target: OriginVector? {
+    guard let own, hasGoneBack(own) else { return nil }
+    let target: OriginVector = others.all.filter(own.precedes).reduce(reached(before: own)) { $0.lowered(to: $1.start) }
+    return target.exceeds(own.through) ? target : nil
+  }
+
+  /// Whether this region has the last run of all, so that the consumer can still continue here.
+  var hasLastRun: Bool { own.map { !others.all.contains(where: $0.precedes) } ?? false }
+
+  /// Whether an earlier run has acknowledged a message.
+  func wasConsumed(_ position: Position, of origin: OriginKey) -> Bool {
+    own.flatMap { reached(before: $0)[origin] } ?? .earliest >= position
+  }
+
+  // MARK: This region's consumer
+
+  mutating func begin(in region: String, after start: OriginVector, nowMs: Int64) {
+    if !hasLastRun { (since, sent) = (start, [:]) }
+    retire()
+    let time: Int64 = timeAfterOthers(nowMs)
+    (own, isFollowing) = (TableRun(region: region, beganMs: time, lastMs: time, start: start, through: start), true)
+  }
+
+  /// The acknowledgements from before the run have been translated.
+  mutating func raiseStart(to vector: OriginVector) {
+    if since == own?.start { since.raise(to: vector) }
+    own?.start.raise(to: vector)
+  }
+
+  mutating func send(_ position: Position, of origin: OriginKey) {
+    guard let last: Position = sent[origin] else { return sent.raise(to: [origin: position]) }
+    sent[origin] = max(last, position)
+  }
+
+  mutating func acknowledged(nowMs: Int64) {
+    guard isFollowing, let last: Int64 = own?.lastMs else { return }
+    let time: Int64 = max(last, timeAfterOthers(nowMs))
+    own?.lastMs = time
+  }
+
+  /// The cursor has acknowledged everything up to a vector.
+  mutating func translated(through vector: OriginVector) {
+    if isFollowing { own?.through.raise(to: vector) }
+    owed.remove(through: vector)
+  }
+
+  // MARK: Other regions
+
+  /// - Parameter acknowledged: how far the cursor has come, also without the consumer.
+  mutating func merge(_ runs: TableRuns, in region: String, acknowledged: OriginVector) {
+    guard !runs.all.isEmpty else { return }
+    others.dropped.raise(to: runs.dropped)
+    for run in runs.all {
+      if own?.isSame(as: run) == true {
+        own?.merge(run)
+      } else if let index: Int = others.all.firstIndex(where: run.isSame) {
+        others.all[index].merge(run)
+      } else if run.region == region, reported.all.allSatisfy({ $0.region != region || $0.precedes(run) }) {
+        // This region has lost it, and with it what it had sent.
+        retire()
+        (own, isFollowing, since, sent) = (run, false, run.start, others.dropped)
+        for other in runs.all { sent.raise(to: other.through) }
+      } else {
+        others.all.append(run)
+      }
+    }
+    trim()
+    // Transactions, refills and earlier releases acknowledge without naming a run.
+    if !isFollowing, let own, target?.lowered(to: acknowledged).exceeds(own.through) == true { hasSkipped = true }
+  }
+
+  /// Another region's acknowledgements are about to be applied.
+  mutating func yield() {
+    isFollowing = false
+    guard let run: TableRun = own, !hasLastRun else { return }
+    var skipped: MessageSet = MessageSet(through: target ?? [:])
+    skipped.remove(through: run.through)
+    if owed.entries.count + skipped.entries.count <= MessageSet.maximumOrigins { owed.formUnion(skipped) }
+    retire()
+  }
+
+  // MARK: Order
+
+  private func reached(before run: TableRun) -> OriginVector {
+    others.all.filter { $0.precedes(run) }.reduce(into: others.dropped) { $0.raise(to: $1.through) }
+  }
+
+  /// Whether the consumer was sent a message that it had acknowledged before, on this connection or since it came here.
+  private func hasGoneBack(_ run: TableRun) -> Bool {
+    reached(before: run).lowered(to: sent).exceeds(run.start)
+      || others.all.contains {
+        $0.region != run.region && $0.precedes(run) && $0.through.lowered(to: sent).exceeds(since)
+      }
+  }
+
+  private mutating func retire() {
+    if let last: TableRun = own.take() { others.all.append(last) }
+    trim()
+  }
+
+  /// Whatever the clocks say, a run follows those that its region knows.
+  private func timeAfterOthers(_ nowMs: Int64) -> Int64 {
+    min(max(nowMs, (others.all.last?.lastMs ?? 0) + 1), SubscriptionGeneration.validTimes.upperBound)
+  }
+
+  /// Each region's last run and the one after it stay, because that region needs them when it returns.
+  private mutating func trim() {
+    others.all.sort { $0.precedes($1) }
+    while others.all.count > TableRuns.kept {
+      let runs: [TableRun] = others.all
+      let isLast: [Bool] = runs.indices.map { at in !runs[(at + 1)...].contains { $0.region == runs[at].region } }
+      let index: Int? = runs.indices.first { !isLast[$0] && ($0 == 0 || !isLast[$0 - 1]) }
+      let run: TableRun = others.all.remove(at: index ?? 0)
+      others.dropped.raise(to: run.through)
+    }
+  }
+}
+
+extension TableHistory {
+  /// Nil if no `readCompacted` consumer has left a trace.
+  var coded: CodedTableHistory? {
+    guard self != TableHistory() else { return nil }
+    var coded = CodedTableHistory()
+    (coded.others, coded.owed) = (others.coded, owed.coded)
+    (coded.isFollowing, coded.skipped) = (isFollowing, hasSkipped)
+    (coded.since, coded.sent) = (MessageSet(through: since).coded, MessageSet(through: sent).coded)
+    if let own { coded.own = own.coded }
+    return coded
+  }
+
+  init(_ coded: CodedTableHistory) throws(InvalidReport) {
+    others = try TableRuns(coded.others)
+    (owed, isFollowing, hasSkipped) = (try MessageSet(coded.owed), coded.isFollowing, coded.skipped)
+    (since, sent) = (try MessageSet(coded.since).ends, try MessageSet(coded.sent).ends)
+    if coded.hasOwn { own = try TableRun(coded.own) }
+  }
+}

@@ -1,0 +1,68 @@
+import Access
+import TopicLog
+
+/// What one `readCompacted` consumer did on one connection: it began after `start`, and acknowledged in order up to `through`.
+struct TableRun: Hashable, Sendable {
+  let region: String
+  /// When it was first sent a message. It names the run within its region.
+  let beganMs: Int64
+  /// The same, or its last acknowledgement. Runs are ordered by this, so one that outlasts another counts as the later one.
+  var lastMs: Int64
+  var start: OriginVector
+  var through: OriginVector
+
+  func isSame(as other: TableRun) -> Bool { beganMs == other.beganMs && region == other.region }
+
+  func precedes(_ other: TableRun) -> Bool {
+    (lastMs, region, beganMs) < (other.lastMs, other.region, other.beganMs)
+  }
+
+  /// Every field only grows, so a region that has lost its last changes gets them back from the others.
+  mutating func merge(_ other: TableRun) {
+    lastMs = max(lastMs, other.lastMs)
+    start.raise(to: other.start)
+    through.raise(to: other.through)
+  }
+}
+
+/// The runs that a region knows. Reports carry them.
+struct TableRuns: Hashable, Sendable {
+  /// How many a region keeps besides its own last one.
+  static let kept: Int = 8
+
+  var all: [TableRun] = []
+  /// How far the dropped runs had come. They count as earlier than all others, which can cause an alarm but never hides one.
+  var dropped: OriginVector = [:]
+}
+
+extension TableRun {
+  var coded: CodedTableRuns.Run {
+    var coded = CodedTableRuns.Run()
+    (coded.region, coded.beganMs, coded.lastMs) = (region, beganMs, lastMs)
+    (coded.start, coded.through) = (MessageSet(through: start).coded, MessageSet(through: through).coded)
+    return coded
+  }
+
+  init(_ coded: CodedTableRuns.Run) throws(InvalidReport) {
+    guard [coded.beganMs, coded.lastMs].allSatisfy(SubscriptionGeneration.validTimes.contains) else {
+      throw InvalidReport("a time is out of range")
+    }
+    (region, beganMs, lastMs) = (try InvalidReport.checked(region: coded.region), coded.beganMs, coded.lastMs)
+    (start, through) = (try MessageSet(coded.start).ends, try MessageSet(coded.through).ends)
+  }
+}
+
+extension TableRuns {
+  var coded: CodedTableRuns {
+    var coded = CodedTableRuns()
+    (coded.runs, coded.dropped) = (all.map(\.coded), MessageSet(through: dropped).coded)
+    return coded
+  }
+
+  init(_ coded: CodedTableRuns) throws(InvalidReport) {
+    guard coded.runs.count <= 8 * Self.kept else {
+      throw InvalidReport("it names too many runs of readCompacted consumers")
+    }
+    (all, dropped) = (try coded.runs.map(TableRun.init), try MessageSet(coded.dropped).ends)
+  }
+}

@@ -1,0 +1,174 @@
+import Access
+import TestSupport
+import Testing
+import TopicLog
+
+@testable import Subscriptions
+
+/// Three copies of a subscription to numbered messages, and one consumer that moves between them.
+private struct Model {
+  struct Copy {
+    var acknowledged: Int64 = 0
+    var history = TableHistory()
+  }
+
+  static let origin = OriginKey(region: "us", incarnation: 1)
+  static func vector(_ number: Int64) -> OriginVector {
+    number == 0 ? [:] : [origin: Position(ledgerID: 1, entryID: number)]
+  }
+
+  var copies = [Copy(), Copy(), Copy()]
+  var nowMs: Int64 = 1000
+  /// The consumer has got every message up to `right` in order, and none beyond `newest`.
+  var right: Int64 = 0
+  var newest: Int64 = 0
+  var hasGoneBack = false
+  /// Whether the consumer has ever passed a value that it had to repeat.
+  var hasSkipped = false
+
+  /// Connects, processes `count` messages and leaves.
+  mutating func consume(_ count: Int64, in index: Int) {
+    nowMs += 10
+    let start = copies[index].acknowledged
+    if start > right { hasSkipped = true }
+    if start < newest { hasGoneBack = true }
+    copies[index].history.begin(in: "r\(index)", after: Self.vector(start), nowMs: nowMs)
+    let end = start + count
+    copies[index].history.send(Position(ledgerID: 1, entryID: end), of: Self.origin)
+    if start <= right { right = end }
+    (newest, copies[index].acknowledged) = (max(newest, end), end)
+    copies[index].history.acknowledged(nowMs: nowMs + 1)
+    copies[index].history.translated(through: Self.vector(end))
+  }
+
+  mutating func report(from: Int, to: Int) {
+    let (source, before) = (copies[from], copies[to].acknowledged)
+    var history = copies[to].history
+    history.merge(source.history.reported, in: "r\(to)", acknowledged: Self.vector(before))
+    if history.target == nil || !history.hasLastRun {
+      history.yield()
+      let next = Position(ledgerID: 1, entryID: before + 1)
+      if source.acknowledged > before, history.owed.overlaps(Self.origin, next, next) { history.hasSkipped = true }
+      copies[to].acknowledged = max(before, source.acknowledged)
+      history.translated(through: Self.vector(copies[to].acknowledged))
+    }
+    copies[to].history = history
+  }
+
+  mutating func reconnect() throws {
+    for copy in copies { #expect(try TableHistory(copy.history.coded ?? CodedTableHistory()) == copy.history) }
+    for _ in 0..<3 { for from in 0..<3 { for to in 0..<3 where from != to { report(from: from, to: to) } } }
+  }
+
+  var alarms: [Int] { copies.indices.filter { copies[$0].history.hasSkipped || copies[$0].history.target != nil } }
+}
+
+@Suite(.oneCore) struct TableHistoryTests {
+  @Test func aRegionKeepsThePositionOfATableThatStoppedWhileRepeating() throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.consume(2, in: 1)
+    try model.reconnect()
+    #expect(model.copies.map(\.acknowledged) == [4, 2, 4] && model.alarms == [1])
+    model.consume(2, in: 1)
+    try model.reconnect()
+    #expect(model.alarms == [])
+  }
+
+  @Test(arguments: [1, 3 * TableRuns.kept])
+  func aTableThatReturnsDuringAnOutageIsReported(connections: Int) throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.consume(2, in: 1)
+    for _ in 0..<connections { model.consume(1, in: 0) }
+    try model.reconnect()
+    #expect(model.copies[1].history.hasSkipped)
+    #expect(model.copies.allSatisfy { $0.history.reported.all.count <= TableRuns.kept + 1 })
+  }
+
+  @Test func aRegionThatWasAwayForLongRaisesNoAlarm() throws {
+    var model = Model()
+    model.consume(2, in: 0)
+    model.consume(2, in: 0)
+    try model.reconnect()
+    model.consume(2, in: 0)
+    for _ in 0..<3 * TableRuns.kept { model.consume(1, in: 1) }
+    try model.reconnect()
+    #expect(model.alarms == [])
+    #expect(model.copies.allSatisfy { $0.acknowledged == model.newest })
+  }
+
+  @Test func aVisitThatRepeatedNothingRaisesNoAlarm() throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.copies[1].history.begin(in: "r1", after: [:], nowMs: model.nowMs + 5)
+    model.copies[1].history.send(Position(ledgerID: 9, entryID: 0), of: OriginKey(region: "eu", incarnation: 1))
+    model.consume(1, in: 0)
+    try model.reconnect()
+    #expect(model.alarms == [])
+  }
+
+  @Test func aRegionThatLostItsRunInACrashGetsItBack() throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.consume(2, in: 1)
+    model.report(from: 1, to: 0)
+    model.copies[1] = Model.Copy()
+    try model.reconnect()
+    #expect(model.copies[1].acknowledged == 0 && model.alarms == [1])
+  }
+
+  @Test func acknowledgementsThatArriveBeforeTheirRunAreJudgedWithIt() throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.consume(2, in: 1)
+    // As those of a transaction do.
+    model.copies[1].history.yield()
+    model.copies[1].acknowledged = 4
+    try model.reconnect()
+    #expect(model.copies[1].history.hasSkipped)
+  }
+
+  @Test func aRunFollowsTheKnownOnesWhateverTheClocksSay() throws {
+    var model = Model()
+    model.nowMs = 1_000_000
+    model.consume(4, in: 0)
+    model.copies[1].history.merge(model.copies[0].history.reported, in: "r1", acknowledged: [:])
+    model.nowMs = 1000
+    model.consume(2, in: 1)
+    #expect(model.copies[1].history.hasLastRun && model.alarms == [1])
+  }
+
+  @Test func aConsumerThatStaysConnectedElsewhereEndsTheWait() throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.consume(2, in: 1)
+    model.copies[0].history.acknowledged(nowMs: model.nowMs + 100)
+    try model.reconnect()
+    #expect(model.copies.map(\.acknowledged) == [4, 4, 4] && model.alarms == [])
+  }
+
+  @Test(arguments: [TableRuns.kept, 5 * TableRuns.kept])
+  func everySkipIsReported(runs: Int) throws {
+    var skips = 0
+    for seed in UInt64(0)..<300 {
+      var (random, model) = (SeededGenerator(seed: seed), Model())
+      let reportsPerRun = Int.random(in: 0...12, using: &random)
+      for _ in 0..<Int.random(in: 2...runs, using: &random) {
+        model.consume(.random(in: 1...3, using: &random), in: .random(in: 0..<3, using: &random))
+        for _ in 0..<Int.random(in: 0...reportsPerRun, using: &random) {
+          let pair = (0..<3).shuffled(using: &random)
+          model.report(from: pair[0], to: pair[1])
+        }
+      }
+      try model.reconnect()
+      if model.right < model.newest { #expect(model.alarms != [], "seed \(seed)") }
+      if !model.hasGoneBack { #expect(model.alarms == [], "seed \(seed)") }
+      if runs <= TableRuns.kept, !model.hasSkipped, model.right == model.newest {
+        #expect(model.alarms == [], "seed \(seed)")
+      }
+      if model.hasSkipped { skips += 1 }
+    }
+    #expect(skips > 30)
+  }
+}
