@@ -177,6 +177,25 @@ def test_a_table_that_stops_while_repeating_is_completed_or_reported(table, retu
     table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
 
 
+@pytest.mark.parametrize("last", [0, 1])
+def test_a_table_that_stops_inside_a_repeated_batch_gets_the_whole_batch(table, last):
+    us, eu = table.pair
+    pairs = [("a", "old"), ("a", "new"), ("b", "1")]
+    table.consume(us, 0)
+    table.publish(us, pairs, batch=3)
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+    table.run("failover release {} --yes")
+    eu.kill()
+    table.consume(us, 2)
+    us.admin("PUT", f"{path(table.topic)}/unload")
+    us.kill()
+    eu.start()
+    assert table.consume(eu, 1) == pairs[:1]
+    us.start()
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+    assert table.consume(table.pair[last], 3) == pairs
+
+
 def test_a_reader_continues_at_an_id_in_the_view(table):
     us, eu = table.pair
     table.publish(us, keys(range(10), "old") + keys(range(10), "new"))

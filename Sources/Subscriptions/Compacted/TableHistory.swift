@@ -37,6 +37,8 @@ struct TableHistory: Hashable, Sendable {
   /// Whether this region has the last run of all, so that the consumer can still continue here.
   var hasLastRun: Bool { own.map { !others.all.contains(where: $0.precedes) } ?? false }
 
+  func hasRun(outside region: String) -> Bool { others.all.contains { $0.region != region } }
+
   /// Whether an earlier run has acknowledged a message.
   func wasConsumed(_ position: Position, of origin: OriginKey) -> Bool {
     own.flatMap { reached(before: $0)[origin] } ?? .earliest >= position

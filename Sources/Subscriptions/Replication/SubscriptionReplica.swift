@@ -204,11 +204,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
   package func tableAttaches(afterTakeover takeover: Int?, isHandedOver: Bool) {
     if let takeover { record.tableTakeover = UInt32(clamping: takeover) }
     defer { save() }
-    guard record.mayHaveRelayedHoles, let subscription, subscription.consumers.isEmpty else { return }
-    let mayLackValues: Bool = !isHandedOver && hasHoles
+    guard let subscription, subscription.consumers.isEmpty else { return }
+    let hasIntents: Bool = cursor.properties[.hasIntents] != nil
+    let mayLackValues: Bool = !isHandedOver && (record.mayHaveRelayedHoles && hasHoles || hasSharedBatch)
     // The inputs of committed transactions are never repeated. Dispatch then finds out whether an operator has to decide.
-    record.mayHaveRelayedHoles = mayLackValues && cursor.properties[.hasIntents] != nil
-    guard mayLackValues, !record.mayHaveRelayedHoles else { return }
+    record.mayHaveRelayedHoles = record.mayHaveRelayedHoles && mayLackValues && hasIntents
+    guard mayLackValues, !hasIntents else { return }
     let place: Position? = viewStart
     cursor.rewind(to: place ?? cursor.markDelete.successor)
     CompactedStart.set(place, of: cursor)
@@ -228,6 +229,13 @@ package final class SubscriptionReplica: @unchecked Sendable {
     guard record.mayHaveRelayedHoles else { return }
     record.mayHaveRelayedHoles = hasHoles
     if hasHoles, record.table.wasConsumed(entry.originFirst, of: entry.origin) { record.table.hasSkipped = true }
+  }
+
+  /// Whether tables in several regions may have stopped inside the next batch. Runs count whole entries, so they cannot tell
+  /// which of them came further.
+  private var hasSharedBatch: Bool {
+    record.table.hasRun(outside: index.local.region) && !(record.table.isRunning && record.table.hasLastRun)
+      && cursor.remainingBatchBits(index.log.position(after: cursor.markDelete)) != nil
   }
 
   /// Whether an entry after the first unacknowledged one is acknowledged.
