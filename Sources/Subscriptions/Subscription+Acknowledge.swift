@@ -22,7 +22,10 @@ extension Subscription {
     }
     replica?.acknowledged(markDeleteBefore: before, isCumulative: false)
     if let compacted, compacted.isActive || consumer.options.wantsCompacted {
-      for id in ids where mayBeInView(id.position) { compacted.acknowledge(id, isCumulative: false) }
+      for id in ids where mayBeInView(id.position) {
+        compacted.acknowledge(id, isCumulative: false)
+        replica?.tableAcknowledged(id.position)
+      }
       settleCompacted()
     }
     guard messages > 0 else { return nil }
@@ -45,6 +48,7 @@ extension Subscription {
     }
     if let compacted, compacted.isActive || consumer.options.wantsCompacted, mayBeInView(id.position) {
       compacted.acknowledge(id, isCumulative: true)
+      replica?.tableAcknowledged(id.position)
     }
     defer { settleCompacted() }
     // An id that another region issued can fall between two ledgers of this log.

@@ -5,6 +5,7 @@ import itertools
 import os
 import shutil
 import subprocess
+import time
 
 import pulsar
 import pytest
@@ -87,6 +88,25 @@ def rebuild(site):
     site.start()
 
 
+def copies(site, topic):
+    return site.admin("GET", f"{path(topic)}/stats")["subscriptions"]["s"]["copies"]
+
+
+def consume_unreported(table, count, acknowledged=slice(None)):
+    """Consumes in `us` with all regions active, and leaves only `eu` running, without those acknowledgements."""
+    us, eu = table.pair
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+    table.run("failover release {} --yes")
+    eu.kill()
+    table.consume(us, count, acknowledged)
+    consumed = time.monotonic()
+    us.admin("PUT", f"{path(table.topic)}/unload")
+    us.kill()
+    eu.start()
+    # Regions allow for clocks that differ by two seconds, and would otherwise doubt which consumer came first.
+    eventually(lambda: time.monotonic() > consumed + 2.1)
+
+
 def keys(numbers, value):
     return [(f"k{number}", value) for number in numbers]
 
@@ -148,13 +168,7 @@ def test_a_table_that_stops_while_repeating_is_completed_or_reported(table, retu
         compact(site.admin, table.topic)
     table.consume(us, 0)
     table.publish(us, pairs)
-    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
-    table.run("failover release {} --yes")
-    eu.kill()
-    table.consume(us, 2)
-    us.admin("PUT", f"{path(table.topic)}/unload")
-    us.kill()
-    eu.start()
+    consume_unreported(table, 2)
     assert table.consume(eu, 1) == pairs[:1]
     us.start()
 
@@ -178,22 +192,33 @@ def test_a_table_that_stops_while_repeating_is_completed_or_reported(table, retu
 
 
 @pytest.mark.parametrize("last", [0, 1])
-def test_a_table_that_stops_inside_a_repeated_batch_gets_the_whole_batch(table, last):
+def test_a_table_that_stops_inside_a_repeated_batch_gets_the_new_value(table, last):
     us, eu = table.pair
     pairs = [("a", "old"), ("a", "new"), ("b", "1")]
     table.consume(us, 0)
     table.publish(us, pairs, batch=3)
-    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
-    table.run("failover release {} --yes")
-    eu.kill()
-    table.consume(us, 2)
-    us.admin("PUT", f"{path(table.topic)}/unload")
-    us.kill()
-    eu.start()
+    consume_unreported(table, 2)
     assert table.consume(eu, 1) == pairs[:1]
     us.start()
+    eventually(lambda: "must repeat here" in table.run("lag --subs --namespace {}", code=None), within=60)
+    # Its last report says that us knows where the table has been.
+    eventually(lambda: all(copy.get("staleSeconds") == 0 for copy in copies(eu, table.topic)), within=60)
+    # The batch begins again in us, and continues in eu.
+    assert table.consume(table.pair[last], 3 - last) == pairs[last:]
     table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
-    assert table.consume(table.pair[last], 3) == pairs
+
+
+def test_a_table_that_left_a_message_unacknowledged_still_gets_the_new_value(table):
+    us, eu = table.pair
+    pairs = [("b", "1"), ("a", "old"), ("a", "new")]
+    table.consume(us, 0)
+    table.publish(us, pairs)
+    consume_unreported(table, 3, slice(1, None))
+    assert table.consume(eu, 2) == pairs[:2]
+    us.start()
+    eventually(lambda: "must repeat here" in table.run("lag --subs --namespace {}", code=None), within=60)
+    assert table.consume(eu, 1) == pairs[2:]
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
 
 
 def test_a_reader_continues_at_an_id_in_the_view(table):

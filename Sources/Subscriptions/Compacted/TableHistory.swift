@@ -8,6 +8,10 @@ import TopicLog
 struct TableHistory: Hashable, Sendable {
   /// Whether the consumer continued after messages that it had to repeat. Only a new generation clears it.
   var hasSkipped: Bool = false
+  /// Whether the cursor has passed such messages without a run. A run that is reported later can still explain that.
+  private(set) var isOvertaken: Bool = false
+  /// Whether the cursor may have single acknowledgements that ``reach(_:)`` has not been told.
+  var awaitsReach: Bool = false
   /// What this region's runs left to repeat, and no later run has begun before. It can include messages that this region never gets.
   private(set) var owed: MessageSet = MessageSet()
   /// This region's last run, until it is judged.
@@ -17,6 +21,8 @@ struct TableHistory: Hashable, Sendable {
   /// Where the consumer began in this region, over all its connections since it came here, and how far it was sent messages.
   private var since: OriginVector = [:]
   private var sent: OriginVector = [:]
+  /// Whether it came here without a planned failover, and so perhaps without some of its acknowledgements.
+  private var isUnplanned: Bool = false
   /// The oldest first.
   private var others: TableRuns = TableRuns()
 
@@ -30,27 +36,38 @@ struct TableHistory: Hashable, Sendable {
   /// began. Nil if it has come that far.
   var target: OriginVector? {
     guard let own, hasGoneBack(own) else { return nil }
-    let target: OriginVector = others.all.filter(own.precedes).reduce(reached(before: own)) { $0.lowered(to: $1.start) }
+    let target: OriginVector = others.all.filter { $0.certainlyFollows(own) }
+      .reduce(reached(before: own)) { $0.lowered(to: $1.start.merging($1.holesThrough, uniquingKeysWith: max)) }
     return target.exceeds(own.through) ? target : nil
   }
 
   /// Whether this region has the last run of all, so that the consumer can still continue here.
-  var hasLastRun: Bool { own.map { !others.all.contains(where: $0.precedes) } ?? false }
+  var hasLastRun: Bool { own.map { own in !others.all.contains { $0.certainlyFollows(own) } } ?? false }
 
-  func hasRun(outside region: String) -> Bool { others.all.contains { $0.region != region } }
+  /// Whether a consumer in another region has run, or its acknowledgements have arrived, since this region's last run.
+  func hasBeenElsewhere(than region: String) -> Bool {
+    others.all.contains { $0.region != region && (!isFollowing || own?.precedes($0) != false) }
+  }
 
-  /// Whether an earlier run has acknowledged a message.
+  /// Whether another run has acknowledged a message.
   func wasConsumed(_ position: Position, of origin: OriginKey) -> Bool {
-    own.flatMap { reached(before: $0)[origin] } ?? .earliest >= position
+    ([others.dropped] + others.all.map(\.through)).contains { $0[origin] ?? .earliest >= position }
   }
 
   // MARK: This region's consumer
 
-  mutating func begin(in region: String, after start: OriginVector, nowMs: Int64) {
-    if !hasLastRun { (since, sent) = (start, [:]) }
+  mutating func begin(in region: String, after start: OriginVector, hasHoles: Bool, isHandedOver: Bool, nowMs: Int64) {
+    if !hasLastRun { (since, sent, isUnplanned) = (start, [:], false) }
+    if !isHandedOver { isUnplanned = true }
     retire()
     let time: Int64 = timeAfterOthers(nowMs)
     (own, isFollowing) = (TableRun(region: region, beganMs: time, lastMs: time, start: start, through: start), true)
+    if hasHoles, !isHandedOver {
+      // The holes that the consumer left in the region from which it comes are its own.
+      let causes: [TableRun] = others.all.filter { $0.region == region || $0.region != others.all.last?.region }
+      own?.holesThrough = causes.reduce(into: others.dropped) { $0.raise(to: $1.end) }
+    }
+    acknowledged(nowMs: nowMs)
   }
 
   /// The acknowledgements from before the run have been translated.
@@ -65,9 +82,16 @@ struct TableHistory: Hashable, Sendable {
   }
 
   mutating func acknowledged(nowMs: Int64) {
-    guard isFollowing, let last: Int64 = own?.lastMs else { return }
-    let time: Int64 = max(last, timeAfterOthers(nowMs))
-    own?.lastMs = time
+    guard isFollowing, var run: TableRun = own else { return }
+    run.lastMs = max(run.lastMs, timeAfterOthers(nowMs))
+    for other in others.all where other.region != run.region { run.seenMs = max(run.seenMs, other.beganMs) }
+    own = run
+  }
+
+  /// The consumer has acknowledged a message out of order or in part.
+  /// - Parameter highest: the last such message, if it is known. Of other origins, it may have acknowledged all that it was sent.
+  mutating func reach(_ highest: OriginVector) {
+    if isFollowing { own?.reach.raise(to: sent.merging(highest) { $1 }) }
   }
 
   /// The cursor has acknowledged everything up to a vector.
@@ -83,6 +107,7 @@ struct TableHistory: Hashable, Sendable {
     guard !runs.all.isEmpty else { return }
     others.dropped.raise(to: runs.dropped)
     for run in runs.all {
+      if run.region == region, hasLostAcknowledgements(of: run) { others.dropped.raise(to: run.reach) }
       if own?.isSame(as: run) == true {
         own?.merge(run)
       } else if let index: Int = others.all.firstIndex(where: run.isSame) {
@@ -90,15 +115,22 @@ struct TableHistory: Hashable, Sendable {
       } else if run.region == region, reported.all.allSatisfy({ $0.region != region || $0.precedes(run) }) {
         // This region has lost it, and with it what it had sent.
         retire()
-        (own, isFollowing, since, sent) = (run, false, run.start, others.dropped)
-        for other in runs.all { sent.raise(to: other.through) }
+        (own, isFollowing, isUnplanned, since, sent) = (run, false, true, run.start, others.dropped)
+        for other in runs.all { sent.raise(to: other.end) }
       } else {
         others.all.append(run)
       }
     }
     trim()
     // Transactions, refills and earlier releases acknowledge without naming a run.
-    if !isFollowing, let own, target?.lowered(to: acknowledged).exceeds(own.through) == true { hasSkipped = true }
+    isOvertaken = !isFollowing && target?.lowered(to: acknowledged).exceeds(own?.through ?? [:]) == true
+  }
+
+  /// Whether a crash has taken single acknowledgements from this region's cursor that another region still has.
+  private func hasLostAcknowledgements(of run: TableRun) -> Bool {
+    if let saved: TableRun = reported.all.first(where: run.isSame) { return run.reach.exceeds(saved.reach) }
+    // An old run was dropped, not lost.
+    return others.all.count(where: run.precedes) < TableRuns.kept / 2
   }
 
   /// Another region's acknowledgements are about to be applied.
@@ -114,18 +146,24 @@ struct TableHistory: Hashable, Sendable {
   // MARK: Order
 
   private func reached(before run: TableRun) -> OriginVector {
-    others.all.filter { $0.precedes(run) }.reduce(into: others.dropped) { $0.raise(to: $1.through) }
+    others.all.filter { !$0.certainlyFollows(run) }.reduce(into: others.dropped) { $0.raise(to: end(of: $1)) }
+  }
+
+  /// How far a run may have acknowledged messages without this region's knowledge.
+  private func end(of run: TableRun) -> OriginVector {
+    isUnplanned && run.region != own?.region ? run.end : run.through
   }
 
   /// Whether the consumer was sent a message that it had acknowledged before, on this connection or since it came here.
   private func hasGoneBack(_ run: TableRun) -> Bool {
     reached(before: run).lowered(to: sent).exceeds(run.start)
       || others.all.contains {
-        $0.region != run.region && $0.precedes(run) && $0.through.lowered(to: sent).exceeds(since)
+        $0.region != run.region && !$0.certainlyFollows(run) && end(of: $0).lowered(to: sent).exceeds(since)
       }
   }
 
   private mutating func retire() {
+    (hasSkipped, isOvertaken) = (hasSkipped || isOvertaken, false)
     if let last: TableRun = own.take() { others.all.append(last) }
     trim()
   }
@@ -156,6 +194,7 @@ extension TableHistory {
     (coded.others, coded.owed) = (others.coded, owed.coded)
     (coded.isFollowing, coded.skipped) = (isFollowing, hasSkipped)
     (coded.since, coded.sent) = (MessageSet(through: since).coded, MessageSet(through: sent).coded)
+    (coded.isUnplanned, coded.isOvertaken, coded.awaitsReach) = (isUnplanned, isOvertaken, awaitsReach)
     if let own { coded.own = own.coded }
     return coded
   }
@@ -164,6 +203,7 @@ extension TableHistory {
     others = try TableRuns(coded.others)
     (owed, isFollowing, hasSkipped) = (try MessageSet(coded.owed), coded.isFollowing, coded.skipped)
     (since, sent) = (try MessageSet(coded.since).ends, try MessageSet(coded.sent).ends)
+    (isUnplanned, isOvertaken, awaitsReach) = (coded.isUnplanned, coded.isOvertaken, coded.awaitsReach)
     if coded.hasOwn { own = try TableRun(coded.own) }
   }
 }

@@ -1,4 +1,5 @@
 import Access
+import EventLoops
 import TopicLog
 
 /// What one `readCompacted` consumer did on one connection: it began after `start`, and acknowledged in order up to `through`.
@@ -10,6 +11,15 @@ struct TableRun: Hashable, Sendable {
   var lastMs: Int64
   var start: OriginVector
   var through: OriginVector
+  /// It may have acknowledged single messages up to here, also inside a batch.
+  var reach: OriginVector = [:]
+  /// It began with such acknowledgements of other runs, which no planned failover had checked, and may have skipped up to here.
+  var holesThrough: OriginVector = [:]
+  /// When the newest run of another region began that its region knew at `lastMs`.
+  var seenMs: Int64 = 0
+
+  /// It has acknowledged nothing beyond this.
+  var end: OriginVector { through.merging(reach, uniquingKeysWith: max) }
 
   func isSame(as other: TableRun) -> Bool { beganMs == other.beganMs && region == other.region }
 
@@ -17,11 +27,18 @@ struct TableRun: Hashable, Sendable {
     (lastMs, region, beganMs) < (other.lastMs, other.region, other.beganMs)
   }
 
+  /// Whether it came after another run, and was not over before that began, although their clocks may differ.
+  /// `doctor` reports greater differences.
+  func certainlyFollows(_ other: TableRun) -> Bool {
+    other.precedes(self) && (seenMs >= other.beganMs || lastMs > other.beganMs + 2 * WallClock.toleratedSkewMs)
+  }
+
   /// Every field only grows, so a region that has lost its last changes gets them back from the others.
   mutating func merge(_ other: TableRun) {
-    lastMs = max(lastMs, other.lastMs)
+    (lastMs, seenMs) = (max(lastMs, other.lastMs), max(seenMs, other.seenMs))
     start.raise(to: other.start)
     through.raise(to: other.through)
+    reach.raise(to: other.reach)
   }
 }
 
@@ -40,15 +57,19 @@ extension TableRun {
     var coded = CodedTableRuns.Run()
     (coded.region, coded.beganMs, coded.lastMs) = (region, beganMs, lastMs)
     (coded.start, coded.through) = (MessageSet(through: start).coded, MessageSet(through: through).coded)
+    (coded.reach, coded.holesThrough) = (MessageSet(through: reach).coded, MessageSet(through: holesThrough).coded)
+    coded.seenMs = seenMs
     return coded
   }
 
   init(_ coded: CodedTableRuns.Run) throws(InvalidReport) {
-    guard [coded.beganMs, coded.lastMs].allSatisfy(SubscriptionGeneration.validTimes.contains) else {
+    guard [coded.beganMs, coded.lastMs, coded.seenMs].allSatisfy(SubscriptionGeneration.validTimes.contains) else {
       throw InvalidReport("a time is out of range")
     }
     (region, beganMs, lastMs) = (try InvalidReport.checked(region: coded.region), coded.beganMs, coded.lastMs)
     (start, through) = (try MessageSet(coded.start).ends, try MessageSet(coded.through).ends)
+    (reach, holesThrough) = (try MessageSet(coded.reach).ends, try MessageSet(coded.holesThrough).ends)
+    seenMs = coded.seenMs
   }
 }
 

@@ -201,10 +201,19 @@ struct CodedTableRuns: Message {
     var through: CodedMessages { get { _through?.value ?? CodedMessages() } set { _through = Boxed(newValue) } }
     var hasThrough: Bool { _through != nil }
     mutating func clearThrough() { _through = nil }
+    var reach: CodedMessages { get { _reach?.value ?? CodedMessages() } set { _reach = Boxed(newValue) } }
+    var hasReach: Bool { _reach != nil }
+    mutating func clearReach() { _reach = nil }
+    var holesThrough: CodedMessages { get { _holesThrough?.value ?? CodedMessages() } set { _holesThrough = Boxed(newValue) } }
+    var hasHolesThrough: Bool { _holesThrough != nil }
+    mutating func clearHolesThrough() { _holesThrough = nil }
+    var seenMs: Int64 = 0
     var unknownFields = UnknownFields()
     init() {}
     private var _start: Boxed<CodedMessages>?
     private var _through: Boxed<CodedMessages>?
+    private var _reach: Boxed<CodedMessages>?
+    private var _holesThrough: Boxed<CodedMessages>?
 
     mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
       while let tag = try reader.tag() {
@@ -214,6 +223,9 @@ struct CodedTableRuns: Message {
         case 24: self.lastMs = try reader.int64()
         case 34: try reader.message(&_start)
         case 42: try reader.message(&_through)
+        case 50: try reader.message(&_reach)
+        case 58: try reader.message(&_holesThrough)
+        case 64: self.seenMs = try reader.int64()
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -222,6 +234,9 @@ struct CodedTableRuns: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      if self.seenMs != 0 { writer.int64(64, self.seenMs) }
+      writer.message(58, _holesThrough)
+      writer.message(50, _reach)
       writer.message(42, _through)
       writer.message(34, _start)
       if self.lastMs != 0 { writer.int64(24, self.lastMs) }
@@ -250,6 +265,9 @@ struct CodedTableHistory: Message {
   var hasOwed: Bool { _owed != nil }
   mutating func clearOwed() { _owed = nil }
   var skipped: Bool = false
+  var isUnplanned: Bool = false
+  var isOvertaken: Bool = false
+  var awaitsReach: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _others: Boxed<CodedTableRuns>?
@@ -268,6 +286,9 @@ struct CodedTableHistory: Message {
       case 42: try reader.message(&_sent)
       case 50: try reader.message(&_owed)
       case 56: self.skipped = try reader.bool()
+      case 64: self.isUnplanned = try reader.bool()
+      case 72: self.isOvertaken = try reader.bool()
+      case 80: self.awaitsReach = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -276,6 +297,9 @@ struct CodedTableHistory: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.awaitsReach { writer.bool(80, self.awaitsReach) }
+    if self.isOvertaken { writer.bool(72, self.isOvertaken) }
+    if self.isUnplanned { writer.bool(64, self.isUnplanned) }
     if self.skipped { writer.bool(56, self.skipped) }
     writer.message(50, _owed)
     writer.message(42, _sent)

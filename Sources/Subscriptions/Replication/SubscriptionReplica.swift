@@ -33,6 +33,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private var hasUnsavedPasses: Bool = false
   /// The mark-delete position at which a table's run began, until it is translated.
   private var runStart: Position?
+  /// The last entry that a table has acknowledged, wholly or in part, until it is translated.
+  private var tableReach: Position?
+  /// Whether the last table attached after a planned failover.
+  private var isTableHandedOver: Bool = false
   /// They must repeat their acknowledgements once the table has left.
   private var ignoredRegions: Set<String> = []
   private var acknowledgementStyle: (individual: Bool, cumulative: Bool) = (false, false)
@@ -54,6 +58,11 @@ package final class SubscriptionReplica: @unchecked Sendable {
         metadata: ["topic": "\(subscription.topic)", "subscription": "\(subscription.name)", "reason": "\(error)"])
     }
     _ = record.consumerKind.follow(subscription)
+    while record.table.awaitsReach,
+      let next: Position = cursor.firstIndividualAcknowledgement(atOrAfter: (tableReach ?? cursor.markDelete).successor)
+    {
+      tableReach = cursor.endOfAcknowledged(after: next)
+    }
     save()
   }
 
@@ -102,7 +111,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// region's acknowledgements would keep it from receiving the newer values again.
   var replaysTable: Bool { hasTakenOverTable(in: failoverEpoch()) || hasTableConsumer && record.table.target != nil }
   /// Whether that consumer did not get the newer values again.
-  var hasStaleTable: Bool { hasTableConsumer && record.table.hasSkipped }
+  var hasStaleTable: Bool { hasTableConsumer && (record.table.hasSkipped || record.table.isOvertaken) }
   /// Whether the cursor still has entries that a consumer was not sent because compaction had removed them.
   var isWithinView: Bool { record.viewHorizon.map { viewStart != nil || cursor.markDelete < $0 } ?? false }
   var viewStart: Position? { CompactedStart.position(of: cursor) }
@@ -113,6 +122,15 @@ package final class SubscriptionReplica: @unchecked Sendable {
     if isCumulative { acknowledgementStyle.cumulative = true } else { acknowledgementStyle.individual = true }
     if cursor.markDelete != markDeleteBefore { acknowledgedThrough = cursor.markDelete }
     consumed()
+  }
+
+  /// A `readCompacted` consumer has acknowledged an entry or a part of it.
+  func tableAcknowledged(_ position: Position) {
+    tableReach = max(position, tableReach ?? position)
+    // The cursor can be saved before the position is translated.
+    guard position > cursor.markDelete, !record.table.awaitsReach else { return }
+    record.table.awaitsReach = true
+    save()
   }
 
   private func consumed() {
@@ -202,6 +220,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   ///   - takeover: the current epoch, if a forced failover began it.
   ///   - isHandedOver: whether the consumer's last region has itself reported all its acknowledgements.
   package func tableAttaches(afterTakeover takeover: Int?, isHandedOver: Bool) {
+    isTableHandedOver = isHandedOver
     if let takeover { record.tableTakeover = UInt32(clamping: takeover) }
     defer { save() }
     guard let subscription, subscription.consumers.isEmpty else { return }
@@ -221,7 +240,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
     let begins: Bool = isFirst || !record.table.isRunning
     defer { if begins { save() } }
     if begins, let subscription {
-      record.table.begin(in: index.local.region, after: record.acknowledged.ends, nowMs: subscription.wallClockMs())
+      record.table.begin(
+        in: index.local.region, after: record.acknowledged.ends, hasHoles: hasHoles || isInsideBatch,
+        isHandedOver: isTableHandedOver, nowMs: subscription.wallClockMs())
       (runStart, savedRevision) = (viewStart == nil ? cursor.markDelete : nil, nil)
       reporter.changed()
     }
@@ -233,10 +254,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
 
   /// Whether tables in several regions may have stopped inside the next batch. Runs count whole entries, so they cannot tell
   /// which of them came further.
-  private var hasSharedBatch: Bool {
-    record.table.hasRun(outside: index.local.region) && !(record.table.isRunning && record.table.hasLastRun)
-      && cursor.remainingBatchBits(index.log.position(after: cursor.markDelete)) != nil
-  }
+  private var hasSharedBatch: Bool { isInsideBatch && record.table.hasBeenElsewhere(than: index.local.region) }
+
+  private var isInsideBatch: Bool { cursor.remainingBatchBits(index.log.position(after: cursor.markDelete)) != nil }
 
   /// Whether an entry after the first unacknowledged one is acknowledged.
   private var hasHoles: Bool {
@@ -333,6 +353,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       save()
     }
     if record.viewStage == .reading { try await translateView(revision: revision) }
+    try await translateReach(revision: revision)
     for _ in 0..<256 {
       while record.skipExpired() {}
       if let start: Position = runStart, record.translated >= start {
@@ -352,6 +373,22 @@ package final class SubscriptionReplica: @unchecked Sendable {
         record.translate(block?.runs ?? [], through: last, local: index.local, branchLedger: index.branchLedger()))
     }
     return record.translated >= target
+  }
+
+  private func translateReach(revision: UInt64) async throws {
+    guard let last: Position = tableReach else {
+      record.table.awaitsReach = false
+      return
+    }
+    if last > cursor.markDelete {
+      let runs: [OriginRun] = try await index.block(after: last.preceding)?.runs ?? []
+      try require(revision)
+      let run: OriginRun? = runs.first { $0.first <= last && last <= $0.last }
+      record.table.reach(run.map { [$0.origin: $0.originPosition(of: last)] } ?? [:])
+    } else if last >= viewStart ?? .latest {
+      record.table.reach([:])
+    }
+    if tableReach == last { (tableReach, record.table.awaitsReach) = (nil, false) }
   }
 
   private func translateView(revision: UInt64) async throws {
@@ -675,7 +712,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     (record, acknowledgedThrough) = (new.following(record), nil)
     revision += 1
     view = ViewReplica(index)
-    (distrusted, runStart, ignoredRegions) = (nil, nil, [])
+    (distrusted, runStart, tableReach, ignoredRegions) = (nil, nil, nil, [])
     save()
     reporter.restart()
   }

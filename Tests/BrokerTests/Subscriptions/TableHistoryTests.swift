@@ -9,6 +9,7 @@ import TopicLog
 private struct Model {
   struct Copy {
     var acknowledged: Int64 = 0
+    var hasHoles = false
     var history = TableHistory()
   }
 
@@ -19,6 +20,7 @@ private struct Model {
 
   var copies = [Copy(), Copy(), Copy()]
   var nowMs: Int64 = 1000
+  var stepMs: Int64 = 10_000
   /// The consumer has got every message up to `right` in order, and none beyond `newest`.
   var right: Int64 = 0
   var newest: Int64 = 0
@@ -27,18 +29,23 @@ private struct Model {
   var hasSkipped = false
 
   /// Connects, processes `count` messages and leaves.
-  mutating func consume(_ count: Int64, in index: Int) {
-    nowMs += 10
+  /// - Parameter holes: it also acknowledges the message that lies this far beyond them.
+  mutating func consume(_ count: Int64, in index: Int, holes: Int64 = 0, isHandedOver: Bool = false) {
+    nowMs += stepMs
     let start = copies[index].acknowledged
     if start > right { hasSkipped = true }
     if start < newest { hasGoneBack = true }
-    copies[index].history.begin(in: "r\(index)", after: Self.vector(start), nowMs: nowMs)
+    copies[index].history.begin(
+      in: "r\(index)", after: Self.vector(start), hasHoles: copies[index].hasHoles, isHandedOver: isHandedOver,
+      nowMs: nowMs)
+    copies[index].hasHoles = holes > 0
     let end = start + count
-    copies[index].history.send(Position(ledgerID: 1, entryID: end), of: Self.origin)
+    copies[index].history.send(Position(ledgerID: 1, entryID: end + holes), of: Self.origin)
     if start <= right { right = end }
     (newest, copies[index].acknowledged) = (max(newest, end), end)
     copies[index].history.acknowledged(nowMs: nowMs + 1)
     copies[index].history.translated(through: Self.vector(end))
+    if holes > 0 { copies[index].history.reach(Self.vector(end + holes)) }
   }
 
   mutating func report(from: Int, to: Int) {
@@ -60,7 +67,11 @@ private struct Model {
     for _ in 0..<3 { for from in 0..<3 { for to in 0..<3 where from != to { report(from: from, to: to) } } }
   }
 
-  var alarms: [Int] { copies.indices.filter { copies[$0].history.hasSkipped || copies[$0].history.target != nil } }
+  var alarms: [Int] {
+    copies.indices.filter {
+      copies[$0].history.hasSkipped || copies[$0].history.isOvertaken || copies[$0].history.target != nil
+    }
+  }
 }
 
 @Suite(.oneCore) struct TableHistoryTests {
@@ -101,7 +112,7 @@ private struct Model {
   @Test func aVisitThatRepeatedNothingRaisesNoAlarm() throws {
     var model = Model()
     model.consume(4, in: 0)
-    model.copies[1].history.begin(in: "r1", after: [:], nowMs: model.nowMs + 5)
+    model.copies[1].history.begin(in: "r1", after: [:], hasHoles: false, isHandedOver: false, nowMs: model.nowMs + 5000)
     model.copies[1].history.send(Position(ledgerID: 9, entryID: 0), of: OriginKey(region: "eu", incarnation: 1))
     model.consume(1, in: 0)
     try model.reconnect()
@@ -126,7 +137,49 @@ private struct Model {
     model.copies[1].history.yield()
     model.copies[1].acknowledged = 4
     try model.reconnect()
+    #expect(model.copies[1].history.isOvertaken)
+    model.consume(1, in: 1)
     #expect(model.copies[1].history.hasSkipped)
+  }
+
+  @Test(arguments: [false, true])
+  func singleAcknowledgementsCountAsReached(returns: Bool) throws {
+    var model = Model()
+    model.consume(2, in: 0, holes: 5)
+    model.consume(4, in: 1)
+    if returns { model.consume(6, in: 0) }
+    try model.reconnect()
+    #expect(model.alarms == [1] && model.copies[1].history.hasSkipped == returns)
+  }
+
+  @Test(arguments: [false, true])
+  func holesThatMoveWithTheConsumerRaiseNoAlarm(isHandedOver: Bool) throws {
+    var model = Model()
+    model.consume(2, in: 0, holes: 5)
+    try model.reconnect()
+    model.copies[1].hasHoles = true
+    for _ in 0..<(isHandedOver ? 1 : 3 * TableRuns.kept) { model.consume(1, in: 1, isHandedOver: isHandedOver) }
+    try model.reconnect()
+    #expect(model.alarms == [])
+  }
+
+  @Test func aClockThatIsSlightlyBehindHidesNoRun() throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.stepMs = -1900
+    model.consume(2, in: 1)
+    try model.reconnect()
+    #expect(model.copies[1].acknowledged == 2 && model.alarms == [1])
+  }
+
+  @Test func singleAcknowledgementsThatACrashHasLostCountAsReached() throws {
+    var model = Model()
+    model.consume(2, in: 0, holes: 5)
+    model.report(from: 0, to: 1)
+    model.copies[0] = Model.Copy()
+    model.consume(4, in: 0)
+    try model.reconnect()
+    #expect(model.alarms == [0])
   }
 
   @Test func aRunFollowsTheKnownOnesWhateverTheClocksSay() throws {
@@ -143,7 +196,7 @@ private struct Model {
     var model = Model()
     model.consume(4, in: 0)
     model.consume(2, in: 1)
-    model.copies[0].history.acknowledged(nowMs: model.nowMs + 100)
+    model.copies[0].history.acknowledged(nowMs: model.nowMs + 5000)
     try model.reconnect()
     #expect(model.copies.map(\.acknowledged) == [4, 4, 4] && model.alarms == [])
   }
