@@ -5,7 +5,6 @@ import itertools
 import os
 import shutil
 import subprocess
-import time
 
 import pulsar
 import pytest
@@ -99,12 +98,9 @@ def consume_unreported(table, count, acknowledged=slice(None)):
     table.run("failover release {} --yes")
     eu.kill()
     table.consume(us, count, acknowledged)
-    consumed = time.monotonic()
     us.admin("PUT", f"{path(table.topic)}/unload")
     us.kill()
     eu.start()
-    # Regions allow for clocks that differ by two seconds, and would otherwise doubt which consumer came first.
-    eventually(lambda: time.monotonic() > consumed + 2.1)
 
 
 def keys(numbers, value):
@@ -205,6 +201,22 @@ def test_a_table_that_stops_inside_a_repeated_batch_gets_the_new_value(table, la
     eventually(lambda: all(copy.get("staleSeconds") == 0 for copy in copies(eu, table.topic)), within=60)
     # The batch begins again in us, and continues in eu.
     assert table.consume(table.pair[last], 3 - last) == pairs[last:]
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+
+
+def test_a_planned_failover_waits_for_a_table_that_is_repeating_a_batch(table):
+    us, eu = table.pair
+    pairs = [("a", "old"), ("a", "new"), ("b", "1")]
+    table.consume(us, 0)
+    table.publish(us, pairs, batch=3)
+    table.run("failover release {} --yes")
+    table.consume(us, 2)
+    table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
+    eventually(lambda: all(copy.get("staleSeconds") == 0 for copy in copies(us, table.topic)))
+    assert table.consume(eu, 1) == pairs[:1]
+    eventually(lambda: "must repeat here" in table.run("lag --subs --namespace {}", code=None), within=60)
+    assert "would skip" in table.run("failover run {} --to us --yes", code=1)
+    assert table.consume(eu, 2) == pairs[1:]
     table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
 
 

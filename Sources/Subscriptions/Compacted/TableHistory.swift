@@ -23,6 +23,8 @@ struct TableHistory: Hashable, Sendable {
   private var sent: OriginVector = [:]
   /// Whether it came here without a planned failover, and so perhaps without some of its acknowledgements.
   private var isUnplanned: Bool = false
+  /// How far another region's clock was ahead of this one's at most, in the reports since that run began.
+  private var aheadMs: Int64 = 0
   /// The oldest first.
   private var others: TableRuns = TableRuns()
 
@@ -30,19 +32,28 @@ struct TableHistory: Hashable, Sendable {
 
   var reported: TableRuns { TableRuns(all: others.all + (own.map { [$0] } ?? []), dropped: others.dropped) }
 
+  func reported(nowMs: Int64) -> TableRuns {
+    var runs: TableRuns = reported
+    if !runs.all.isEmpty { runs.clockMs = nowMs }
+    return runs
+  }
+
+  /// No run has acknowledged anything beyond this.
+  var end: OriginVector { reported.all.reduce(into: others.dropped) { $0.raise(to: $1.end) } }
+
   var isRunning: Bool { own != nil && isFollowing }
 
   /// How far this region's run has yet to come, because it went back: as far as any earlier run, but only to where a later one
   /// began. Nil if it has come that far.
   var target: OriginVector? {
     guard let own, hasGoneBack(own) else { return nil }
-    let target: OriginVector = others.all.filter { $0.certainlyFollows(own) }
+    let target: OriginVector = others.all.filter { $0.follows(own, aheadMs: aheadMs) }
       .reduce(reached(before: own)) { $0.lowered(to: $1.start.merging($1.holesThrough, uniquingKeysWith: max)) }
     return target.exceeds(own.through) ? target : nil
   }
 
   /// Whether this region has the last run of all, so that the consumer can still continue here.
-  var hasLastRun: Bool { own.map { own in !others.all.contains { $0.certainlyFollows(own) } } ?? false }
+  var hasLastRun: Bool { own.map { own in !others.all.contains { $0.follows(own, aheadMs: aheadMs) } } ?? false }
 
   /// Whether a consumer in another region has run, or its acknowledgements have arrived, since this region's last run.
   func hasBeenElsewhere(than region: String) -> Bool {
@@ -60,6 +71,7 @@ struct TableHistory: Hashable, Sendable {
     if !hasLastRun { (since, sent, isUnplanned) = (start, [:], false) }
     if !isHandedOver { isUnplanned = true }
     retire()
+    aheadMs = 0
     let time: Int64 = timeAfterOthers(nowMs)
     (own, isFollowing) = (TableRun(region: region, beganMs: time, lastMs: time, start: start, through: start), true)
     if hasHoles, !isHandedOver {
@@ -103,8 +115,9 @@ struct TableHistory: Hashable, Sendable {
   // MARK: Other regions
 
   /// - Parameter acknowledged: how far the cursor has come, also without the consumer.
-  mutating func merge(_ runs: TableRuns, in region: String, acknowledged: OriginVector) {
+  mutating func merge(_ runs: TableRuns, in region: String, acknowledged: OriginVector, nowMs: Int64) {
     guard !runs.all.isEmpty else { return }
+    aheadMs = max(aheadMs, runs.clockMs - nowMs)
     others.dropped.raise(to: runs.dropped)
     for run in runs.all {
       if run.region == region, hasLostAcknowledgements(of: run) { others.dropped.raise(to: run.reach) }
@@ -146,7 +159,7 @@ struct TableHistory: Hashable, Sendable {
   // MARK: Order
 
   private func reached(before run: TableRun) -> OriginVector {
-    others.all.filter { !$0.certainlyFollows(run) }.reduce(into: others.dropped) { $0.raise(to: end(of: $1)) }
+    others.all.filter { !$0.follows(run, aheadMs: aheadMs) }.reduce(into: others.dropped) { $0.raise(to: end(of: $1)) }
   }
 
   /// How far a run may have acknowledged messages without this region's knowledge.
@@ -158,7 +171,7 @@ struct TableHistory: Hashable, Sendable {
   private func hasGoneBack(_ run: TableRun) -> Bool {
     reached(before: run).lowered(to: sent).exceeds(run.start)
       || others.all.contains {
-        $0.region != run.region && !$0.certainlyFollows(run) && end(of: $0).lowered(to: sent).exceeds(since)
+        $0.region != run.region && !$0.follows(run, aheadMs: aheadMs) && end(of: $0).lowered(to: sent).exceeds(since)
       }
   }
 
@@ -195,6 +208,7 @@ extension TableHistory {
     (coded.isFollowing, coded.skipped) = (isFollowing, hasSkipped)
     (coded.since, coded.sent) = (MessageSet(through: since).coded, MessageSet(through: sent).coded)
     (coded.isUnplanned, coded.isOvertaken, coded.awaitsReach) = (isUnplanned, isOvertaken, awaitsReach)
+    coded.aheadMs = aheadMs
     if let own { coded.own = own.coded }
     return coded
   }
@@ -204,6 +218,7 @@ extension TableHistory {
     (owed, isFollowing, hasSkipped) = (try MessageSet(coded.owed), coded.isFollowing, coded.skipped)
     (since, sent) = (try MessageSet(coded.since).ends, try MessageSet(coded.sent).ends)
     (isUnplanned, isOvertaken, awaitsReach) = (coded.isUnplanned, coded.isOvertaken, coded.awaitsReach)
+    aheadMs = max(0, coded.aheadMs)
     if coded.hasOwn { own = try TableRun(coded.own) }
   }
 }

@@ -1,5 +1,4 @@
 import Access
-import EventLoops
 import TopicLog
 
 /// What one `readCompacted` consumer did on one connection: it began after `start`, and acknowledged in order up to `through`.
@@ -27,10 +26,9 @@ struct TableRun: Hashable, Sendable {
     (lastMs, region, beganMs) < (other.lastMs, other.region, other.beganMs)
   }
 
-  /// Whether it came after another run, and was not over before that began, although their clocks may differ.
-  /// `doctor` reports greater differences.
-  func certainlyFollows(_ other: TableRun) -> Bool {
-    other.precedes(self) && (seenMs >= other.beganMs || lastMs > other.beganMs + 2 * WallClock.toleratedSkewMs)
+  /// Whether it came after another run, and was not over before that began, although its clock may be ahead.
+  func follows(_ other: TableRun, aheadMs: Int64) -> Bool {
+    other.precedes(self) && (seenMs >= other.beganMs || lastMs - aheadMs >= other.beganMs)
   }
 
   /// Every field only grows, so a region that has lost its last changes gets them back from the others.
@@ -50,6 +48,8 @@ struct TableRuns: Hashable, Sendable {
   var all: [TableRun] = []
   /// How far the dropped runs had come. They count as earlier than all others, which can cause an alarm but never hides one.
   var dropped: OriginVector = [:]
+  /// When the report was made, by its sender's clock.
+  var clockMs: Int64 = 0
 }
 
 extension TableRun {
@@ -77,6 +77,7 @@ extension TableRuns {
   var coded: CodedTableRuns {
     var coded = CodedTableRuns()
     (coded.runs, coded.dropped) = (all.map(\.coded), MessageSet(through: dropped).coded)
+    coded.clockMs = clockMs
     return coded
   }
 
@@ -85,5 +86,6 @@ extension TableRuns {
       throw InvalidReport("it names too many runs of readCompacted consumers")
     }
     (all, dropped) = (try coded.runs.map(TableRun.init), try MessageSet(coded.dropped).ends)
+    clockMs = min(max(0, coded.clockMs), SubscriptionGeneration.validTimes.upperBound)
   }
 }

@@ -170,6 +170,7 @@ struct CodedTableRuns: Message {
   var dropped: CodedMessages { get { _dropped?.value ?? CodedMessages() } set { _dropped = Boxed(newValue) } }
   var hasDropped: Bool { _dropped != nil }
   mutating func clearDropped() { _dropped = nil }
+  var clockMs: Int64 = 0
   var unknownFields = UnknownFields()
   init() {}
   private var _dropped: Boxed<CodedMessages>?
@@ -179,6 +180,7 @@ struct CodedTableRuns: Message {
       switch tag {
       case 10: try reader.message(&self.runs)
       case 18: try reader.message(&_dropped)
+      case 24: self.clockMs = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -187,6 +189,7 @@ struct CodedTableRuns: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.clockMs != 0 { writer.int64(24, self.clockMs) }
     writer.message(18, _dropped)
     for value in self.runs.reversed() { writer.message(10, value) }
   }
@@ -268,6 +271,7 @@ struct CodedTableHistory: Message {
   var isUnplanned: Bool = false
   var isOvertaken: Bool = false
   var awaitsReach: Bool = false
+  var aheadMs: Int64 = 0
   var unknownFields = UnknownFields()
   init() {}
   private var _others: Boxed<CodedTableRuns>?
@@ -289,6 +293,7 @@ struct CodedTableHistory: Message {
       case 64: self.isUnplanned = try reader.bool()
       case 72: self.isOvertaken = try reader.bool()
       case 80: self.awaitsReach = try reader.bool()
+      case 88: self.aheadMs = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -297,6 +302,7 @@ struct CodedTableHistory: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.aheadMs != 0 { writer.int64(88, self.aheadMs) }
     if self.awaitsReach { writer.bool(80, self.awaitsReach) }
     if self.isOvertaken { writer.bool(72, self.isOvertaken) }
     if self.isUnplanned { writer.bool(64, self.isUnplanned) }

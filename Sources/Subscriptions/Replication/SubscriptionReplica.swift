@@ -233,6 +233,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
     cursor.rewind(to: place ?? cursor.markDelete.successor)
     CompactedStart.set(place, of: cursor)
     subscription.rewind()
+    // The other copies keep those acknowledgements, and will not report them again.
+    reporter.ignoredEverywhere(record.table.end)
   }
 
   /// A `readCompacted` consumer is about to be sent an entry.
@@ -518,7 +520,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
     if hasRuns || record.table.isRunning, !isSendingToTable { _ = try await translate() }
     let old: TableHistory = record.table
     defer { if record.table != old { save() } }
-    record.table.merge(progress.tableRuns, in: index.local.region, acknowledged: record.acknowledged.ends)
+    let nowMs: Int64 = subscription?.wallClockMs() ?? 0
+    record.table.merge(progress.tableRuns, in: index.local.region, acknowledged: record.acknowledged.ends, nowMs: nowMs)
     let (all, isTakeover): (MessageSet, Bool) = (progress.acknowledged, hasTakenOverTable(in: epoch))
     let target: OriginVector? = hasTableConsumer ? record.table.target : nil
     if isTakeover || target != nil {

@@ -71,6 +71,10 @@ package final class SubscriptionReporter: @unchecked Sendable {
     changed()
   }
 
+  func ignoredEverywhere(_ ends: OriginVector) {
+    for region in peers.keys { ignored(ends, of: region) }
+  }
+
   func restart() {
     updateAll {
       $0.outbox.restart(now: .now())
@@ -193,7 +197,8 @@ package final class SubscriptionReporter: @unchecked Sendable {
     }
     peers[region]?.isReportHeld = isHeld
     peers[region]?.isReportComplete = blocks.isEmpty && isTranslated && taken?.isAll == true
-    (progress.idFloor, progress.tableRuns) = (replica.idFloor.level, replica.record.table.reported)
+    progress.idFloor = replica.idFloor.level
+    progress.tableRuns = replica.record.table.reported(nowMs: subscription.wallClockMs())
     return SubscriptionReport(subscription.name, .progress(progress))
   }
 

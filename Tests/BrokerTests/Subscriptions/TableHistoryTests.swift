@@ -10,6 +10,7 @@ private struct Model {
   struct Copy {
     var acknowledged: Int64 = 0
     var hasHoles = false
+    var clockOffsetMs: Int64 = 0
     var history = TableHistory()
   }
 
@@ -20,7 +21,6 @@ private struct Model {
 
   var copies = [Copy(), Copy(), Copy()]
   var nowMs: Int64 = 1000
-  var stepMs: Int64 = 10_000
   /// The consumer has got every message up to `right` in order, and none beyond `newest`.
   var right: Int64 = 0
   var newest: Int64 = 0
@@ -31,7 +31,8 @@ private struct Model {
   /// Connects, processes `count` messages and leaves.
   /// - Parameter holes: it also acknowledges the message that lies this far beyond them.
   mutating func consume(_ count: Int64, in index: Int, holes: Int64 = 0, isHandedOver: Bool = false) {
-    nowMs += stepMs
+    self.nowMs += 10
+    let nowMs = self.nowMs + copies[index].clockOffsetMs
     let start = copies[index].acknowledged
     if start > right { hasSkipped = true }
     if start < newest { hasGoneBack = true }
@@ -51,7 +52,9 @@ private struct Model {
   mutating func report(from: Int, to: Int) {
     let (source, before) = (copies[from], copies[to].acknowledged)
     var history = copies[to].history
-    history.merge(source.history.reported, in: "r\(to)", acknowledged: Self.vector(before))
+    history.merge(
+      source.history.reported(nowMs: nowMs + source.clockOffsetMs), in: "r\(to)", acknowledged: Self.vector(before),
+      nowMs: nowMs + copies[to].clockOffsetMs)
     if history.target == nil || !history.hasLastRun {
       history.yield()
       let next = Position(ledgerID: 1, entryID: before + 1)
@@ -112,7 +115,7 @@ private struct Model {
   @Test func aVisitThatRepeatedNothingRaisesNoAlarm() throws {
     var model = Model()
     model.consume(4, in: 0)
-    model.copies[1].history.begin(in: "r1", after: [:], hasHoles: false, isHandedOver: false, nowMs: model.nowMs + 5000)
+    model.copies[1].history.begin(in: "r1", after: [:], hasHoles: false, isHandedOver: false, nowMs: model.nowMs + 5)
     model.copies[1].history.send(Position(ledgerID: 9, entryID: 0), of: OriginKey(region: "eu", incarnation: 1))
     model.consume(1, in: 0)
     try model.reconnect()
@@ -163,13 +166,22 @@ private struct Model {
     #expect(model.alarms == [])
   }
 
-  @Test func aClockThatIsSlightlyBehindHidesNoRun() throws {
+  @Test func aQuickMoveRaisesNoAlarm() throws {
     var model = Model()
     model.consume(4, in: 0)
-    model.stepMs = -1900
+    model.consume(9, in: 1)
+    try model.reconnect()
+    #expect(model.copies.map(\.acknowledged) == [9, 9, 9] && model.alarms == [])
+  }
+
+  @Test(arguments: [100, 3_600_000])
+  func aClockThatIsAheadHidesNoRun(offsetMs: Int64) throws {
+    var model = Model()
+    model.copies[0].clockOffsetMs = offsetMs
+    model.consume(4, in: 0)
     model.consume(2, in: 1)
     try model.reconnect()
-    #expect(model.copies[1].acknowledged == 2 && model.alarms == [1])
+    #expect(model.copies[1].acknowledged == 2 && model.alarms.contains(1))
   }
 
   @Test func singleAcknowledgementsThatACrashHasLostCountAsReached() throws {
@@ -186,7 +198,7 @@ private struct Model {
     var model = Model()
     model.nowMs = 1_000_000
     model.consume(4, in: 0)
-    model.copies[1].history.merge(model.copies[0].history.reported, in: "r1", acknowledged: [:])
+    model.copies[1].history.merge(model.copies[0].history.reported, in: "r1", acknowledged: [:], nowMs: model.nowMs)
     model.nowMs = 1000
     model.consume(2, in: 1)
     #expect(model.copies[1].history.hasLastRun && model.alarms == [1])

@@ -50,7 +50,7 @@ extension SubscriptionCopy {
       try await us.readTable(["us-0", "us-1", "us-2", "us-3"])
       try await pause(for: .seconds(1))
       try await eu.readTable(["us-0", "us-1"])
-      try await pause(for: .seconds(3))
+      try await pause(for: .milliseconds(10))
       try await body(mesh, us, eu)
     }
   }
