@@ -182,6 +182,44 @@ import Testing
     #expect(topic.policies == nil)
   }
 
+  /// The deletion has removed the schemas, and no leader watches when it removes the policies.
+  @Test(arguments: [false, true])
+  func aRecordFromTheMiddleOfADeletionGivesTheSuccessorNoPolicies(areSetAnew: Bool) async throws {
+    var (series, first, second) = (try ScriptedSeries(), try ScriptedLog("t"), try ScriptedLog("t", id: 2))
+    var (old, new) = (TopicPolicyRecord(), TopicPolicyRecord())
+    (old.local.maxProducersPerTopic, new.local.maxProducersPerTopic) = (1, areSetAnew ? 2 : 1)
+    series.save(&first, at: 1000)
+    series.pack.add(SavedMetadata(topic: first.id.name, atMs: 900, policies: old))
+    try await series.endRound(at: 1000)
+    (series.deletions, second.createdAtMs) = ([SavedDeletion(topic: first.id, atMs: 1500)], 3000)
+    series.pack.add(SavedMetadata(topic: first.id.name, atMs: 2000, policies: new))
+    try await series.endRound(at: 2000)
+    series.save(&second, at: 5000)
+    series.pack.endMetadataScan(ofMs: 5000)
+    try await series.endRound(at: 5000)
+    #expect(try await series.restore(at: 4000).cut.topics().map(\.policies) == [areSetAnew ? new.effective : nil])
+  }
+
+  /// The topic is deleted just after the time that is restored.
+  @Test(arguments: [(2, false), (2, true), (1, false)])
+  func aTopicKeepsItsPoliciesWhenOnlyAPartitionIsDeleted(partitions: Int, isScanned: Bool) async throws {
+    var (series, policies) = (try ScriptedSeries(), TopicPolicyRecord())
+    var logs = try (0..<partitions).map { try ScriptedLog("t-partition-\($0)", id: Int64($0 + 1)) }
+    let name = logs[0].id.name.partitionedTopic
+    policies.local.maxProducersPerTopic = 1
+    for index in logs.indices { series.save(&logs[index], at: 1000) }
+    series.pack.add(SavedMetadata(topic: name, atMs: 900, partitions: partitions, policies: policies))
+    try await series.endRound(at: 1000)
+    series.deletions = [SavedDeletion(topic: logs[0].id, atMs: 15_000)]
+    logs[0] = try ScriptedLog("t-partition-0", id: 9)
+    logs[0].createdAtMs = 16_000
+    for index in logs.indices { series.save(&logs[index], at: 20_000) }
+    series.pack.add(SavedMetadata(topic: name, atMs: 19_500))
+    if isScanned { series.pack.endMetadataScan(ofMs: 20_000) }
+    try await series.endRound(at: 20_000)
+    #expect(try await series.restore(at: 19_000).cut.topics().map(\.policies) == [policies.effective])
+  }
+
   @Test func aSuccessorKeepsASchemaThatWasUploadedBeforeItsCreation() async throws {
     var (series, first, second) = (try ScriptedSeries(), try ScriptedLog("t"), try ScriptedLog("t", id: 2))
     series.save(&first, at: 1000)

@@ -3,8 +3,10 @@ import Catalog
 /// Reads the manifests and indexes of a series, and keeps what applies at one time. Its size depends only on the topics.
 struct SeriesSurvey: Sendable {
   private struct Record {
-    let metadata: SavedMetadata
+    var metadata: SavedMetadata
     let manifest: Int64
+    /// The time of the first of the consecutive records that have these policies.
+    var policiesSinceMs: Int64
   }
 
   let scope: CutScope
@@ -26,6 +28,8 @@ struct SeriesSurvey: Sendable {
   private var later: [TopicName: Record] = [:]
   /// The names that have changed since their earlier records.
   private var outdated: Set<TopicName> = []
+  /// Whether changes just before the time may have been missed, because a leader then read everything again.
+  private var hasLaterScan: Bool = false
 
   init(_ scope: CutScope) { self.scope = scope }
 
@@ -59,7 +63,10 @@ struct SeriesSurvey: Sendable {
       if run.hasSpecialEntries { hasSpecialEntries = true }
     }
     for metadata in index.metadata where scope.includes(metadata.topic) {
-      let record = Record(metadata: metadata, manifest: manifest.number)
+      var record = Record(metadata: metadata, manifest: manifest.number, policiesSinceMs: metadata.atMs)
+      if let last: Record = earlier[metadata.topic], last.metadata.policies == metadata.policies {
+        record.policiesSinceMs = min(last.policiesSinceMs, metadata.atMs)
+      }
       if metadata.atMs > scope.atMs, !isPast(manifest), !place.isDuringBase {
         later[metadata.topic] = later[metadata.topic] ?? record
         outdated.insert(metadata.topic)
@@ -73,6 +80,7 @@ struct SeriesSurvey: Sendable {
     } else if let scanMs = index.metadataScanMs {
       // A later scan has no record of a name that was removed while no leader was watching.
       outdated.formUnion(earlier.filter { $0.value.metadata.atMs < scanMs }.keys)
+      hasLaterScan = true
     }
   }
 
@@ -110,17 +118,31 @@ struct SeriesSurvey: Sendable {
     if let next: Record = later[name], agrees(next) {
       schemas.add(next.metadata.schemas, of: next.manifest, isEarlier: false)
     }
-    if let saved: SavedMetadata = record?.metadata, let deletionMs: Int64 = deletions.latest(of: name) {
+    if let saved: SavedMetadata = record?.metadata, let deletionMs: Int64 = deletions.latest(of: name),
+      !hasOutlived(deletionMs, saved, createdAtMs: createdAtMs)
+    {
       // A record from the middle of a deletion still has old schemas, which the successor's logs never saw.
       let hasOldSchemas: Bool = saved.schemas.contains { $0.timestampMs <= deletionMs && numbered[$0.version] == nil }
       let precedesTopic: Bool = saved.atMs < (createdAtMs ?? .min)
       if saved.atMs < deletionMs && outdated.contains(name) || precedesTopic && hasOldSchemas { record = nil }
+      // The policies are deleted last.
+      if precedesTopic, outdated.contains(name), record?.policiesSinceMs ?? .max < deletionMs,
+        later[name]?.metadata.policies != saved.policies
+      {
+        record?.metadata.policies = nil
+      }
     }
     // A deletion removes the schemas before the topic.
     if let record, !record.metadata.schemas.isEmpty {
       schemas.add(record.metadata.schemas, of: record.manifest, isEarlier: true)
     }
     return (record?.metadata, later[name]?.metadata, schemas)
+  }
+
+  /// Whether a deletion took only partitions, which leaves the topic's record.
+  private func hasOutlived(_ deletionMs: Int64, _ saved: SavedMetadata, createdAtMs: Int64?) -> Bool {
+    guard saved.partitions != nil, let createdAtMs else { return false }
+    return createdAtMs < deletionMs - LogSurvey.skewMs || !hasLaterScan && saved.atMs < deletionMs
   }
 
   private func isPast(_ manifest: Manifest) -> Bool { manifest.writtenAtMs <= scope.atMs - LogSurvey.skewMs }
