@@ -49,7 +49,10 @@ package struct RefillPlan: Sendable {
     func viewMayOmitExpired(in source: String) -> Bool {
       guard let copy = sources[source], copy.table != nil else { return false }
       let expired: Set<Name> = Set(copy.subscriptions.filter { $0.hasDiscarded == true }.map { Name($0.name) })
-      return readersOfLog.contains { $0.hasDiscarded == nil && $0.report != nil && expired.contains(Name($0.name)) }
+      // A copy that has expired messages too may have kept others.
+      let needed: Set<Name> = expired.intersection(readersOfLog.map { Name($0.name) })
+      let others: [RefillTopic] = sources.filter { $0.key != source }.map(\.value) + [target].compactMap { $0 }
+      return others.flatMap(\.subscriptions).contains { $0.report != nil && needed.contains(Name($0.name)) }
     }
 
     /// All copies of the subscriptions whose consumers need replaced values.

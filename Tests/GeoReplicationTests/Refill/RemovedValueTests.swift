@@ -184,7 +184,9 @@ import TopicLog
     var topic = RefillPlan.Copies(try GeoPair.topic("t"))
     topic.sources = ["eu": copy(hasDiscarded: true), "ap": copy(hasDiscarded: nil)]
     #expect(topic.viewMayOmitExpired(in: "eu") && !topic.viewMayOmitExpired(in: "ap"))
-    for other in [copy(hasDiscarded: true), copy(hasDiscarded: nil, isTable: true)] {
+    topic.sources["ap"] = copy(hasDiscarded: true)
+    #expect(topic.viewMayOmitExpired(in: "eu"))
+    for other in [nil, copy(hasDiscarded: nil, isTable: true)] {
       topic.sources["ap"] = other
       #expect(!topic.viewMayOmitExpired(in: "eu"))
     }
