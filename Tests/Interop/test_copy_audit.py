@@ -413,6 +413,16 @@ def test_a_failover_without_a_majority_overrules_a_vote_that_only_a_restored_reg
         assert_backlog(drill, "eu", "t", range(30))
 
 
+def test_a_region_that_overrules_its_voters_is_warned_of_their_later_failovers(tmp_path):
+    with Voters(tmp_path) as voters, AutoDrill(voters, "alone", "") as drill:
+        drill.await_settled("us")
+        for site in (voters.eu, voters[WITNESS]):
+            site.kill()
+        output = drill.cli("failover run", "--to=us --force --without-majority --yes")
+        assert "if eu knows of a later failover" in " ".join(output.split())
+        eventually(lambda: drill.is_active("us"), TIMEOUT)
+
+
 def test_a_topic_that_an_unrecognized_restore_has_lost_is_reported(tmp_path):
     with Voters(tmp_path, ("us", "eu")) as voters, AutoDrill(voters, "unseen", options=None) as drill:
         drill.cli("failover run", "--to=us --yes")

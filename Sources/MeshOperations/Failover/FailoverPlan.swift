@@ -158,7 +158,8 @@ package struct FailoverPlan: Encodable, Sendable {
       await coverage(of: members, inspection) + audits + inspection.run() + backups(of: members, state, in: mesh)
     let renumbering: [Finding] = MessageIDCheck(report: messageIDs, plan: inspection, changing: ids.changingPartitions)
       .findings
-    let votes: [Finding] = isForced ? Self.missingMajority(of: state) : Self.missingVotes(in: survey, of: namespace)
+    var votes: [Finding] = isForced ? Self.missingMajority(of: state) : Self.missingVotes(in: survey, of: namespace)
+    if situation.endsElections, home.region == to { votes += Self.unheardEpochs(in: survey, for: to) }
     let found: [Finding] = votes + situation.findings + checks.flatMap(\.findings) + renumbering + addressing.findings
     findings = ([soleCopy].compactMap { $0 } + found).worstFirst
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
@@ -172,6 +173,16 @@ package struct FailoverPlan: Encodable, Sendable {
         "no other voter answers \(target.region), so it cannot be elected",
         remedy: "If both are lost, the failover needs --without-majority, which turns automatic failover off.")
     ]
+  }
+
+  /// A region that is active by its own record takes no new epoch, and could not know which one would be high enough.
+  private static func unheardEpochs(in survey: FailoverSurvey, for target: String) -> [Finding] {
+    survey.unreachable.keys.sorted().map {
+      Finding(
+        .vote, .warning, of: .init(region: $0),
+        "if \($0) knows of a later failover, that one applies again when \($0) returns, and \(target) stops serving",
+        remedy: "When \($0) is back, check the active region with `meridian failover status`.")
+    }
   }
 
   private static func missingVotes(in survey: FailoverSurvey, of namespace: NamespaceName) -> [Finding] {
