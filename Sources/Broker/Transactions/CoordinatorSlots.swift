@@ -112,7 +112,8 @@ final class CoordinatorSlots: Sendable {
       if case TopicLogError.readFailed = error {
         reason +=
           ". Bring back the ledger's bookies. Only if they cannot return, remove it with `meridian ledgers delete`: "
-          + "the coordinator then continues without its earlier outcomes"
+          + "the coordinator then continues without its earlier outcomes, and a commit that was never confirmed can "
+          + "take effect in only some topics"
       }
       context.logger.warning(
         "failed to load transaction coordinator", metadata: ["coordinator": "\(number)", "reason": "\(reason)"])
