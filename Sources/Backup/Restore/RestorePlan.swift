@@ -189,6 +189,10 @@ package struct RestorePlan: OperationPlan {
         "\(series.region) had replication gaps in these topics",
         names { $0.survey.state?.gaps.values.contains { !$0.isEmpty } == true }
       ),
+      (
+        "The policies of these topics changed while the backup was not watching, so check the restored ones",
+        saved.filter { cut.survey.hasUndatedChange(of: $0.name, from: $0.policies) }.map(\.name.localName)
+      ),
       ("Messages whose own region list excludes \(region) are left out of", names { $0.restrictedEntries > 0 }),
       (
         "Late messages of a forced failover are left out if their key has a newer value, in",

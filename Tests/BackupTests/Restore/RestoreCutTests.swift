@@ -220,6 +220,22 @@ import Testing
     #expect(try await series.restore(at: 19_000).cut.topics().map(\.policies) == [policies.effective])
   }
 
+  @Test(arguments: [(5000, 1, false), (5000, 2, true), (4500, 2, false)] as [(Int64, Int, Bool)])
+  func aChangeThatOnlyAScanShowsIsUndated(recordMs: Int64, limit: Int, isUndated: Bool) async throws {
+    var (series, log) = (try ScriptedSeries(), try ScriptedLog("t"))
+    var (old, new) = (TopicPolicyRecord(), TopicPolicyRecord())
+    (old.local.maxProducersPerTopic, new.local.maxProducersPerTopic) = (1, limit)
+    series.save(&log, at: 1000)
+    series.pack.add(SavedMetadata(topic: log.id.name, atMs: 900, policies: old))
+    try await series.endRound(at: 1000)
+    series.save(&log, at: 5000)
+    series.pack.add(SavedMetadata(topic: log.id.name, atMs: recordMs, policies: new))
+    series.pack.endMetadataScan(ofMs: 5000)
+    try await series.endRound(at: 5000)
+    let survey = try await series.restore(at: 4000).cut.survey
+    #expect(survey.hasUndatedChange(of: log.id.name, from: old.effective) == isUndated)
+  }
+
   @Test func aSuccessorKeepsASchemaThatWasUploadedBeforeItsCreation() async throws {
     var (series, first, second) = (try ScriptedSeries(), try ScriptedLog("t"), try ScriptedLog("t", id: 2))
     series.save(&first, at: 1000)

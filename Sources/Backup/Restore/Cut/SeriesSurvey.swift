@@ -28,8 +28,8 @@ struct SeriesSurvey: Sendable {
   private var later: [TopicName: Record] = [:]
   /// The names that have changed since their earlier records.
   private var outdated: Set<TopicName> = []
-  /// Whether changes just before the time may have been missed, because a leader then read everything again.
-  private var hasLaterScan: Bool = false
+  /// When a leader next read everything again. Changes before that may have been missed.
+  private var laterScanMs: Int64?
 
   init(_ scope: CutScope) { self.scope = scope }
 
@@ -80,7 +80,7 @@ struct SeriesSurvey: Sendable {
     } else if let scanMs = index.metadataScanMs {
       // A later scan has no record of a name that was removed while no leader was watching.
       outdated.formUnion(earlier.filter { $0.value.metadata.atMs < scanMs }.keys)
-      hasLaterScan = true
+      laterScanMs = laterScanMs ?? scanMs
     }
   }
 
@@ -139,10 +139,17 @@ struct SeriesSurvey: Sendable {
     return (record?.metadata, later[name]?.metadata, schemas)
   }
 
+  /// Whether only the next scan shows other policies, so that they may have changed before the time.
+  func hasUndatedChange(of name: TopicName, from policies: TopicPolicies?) -> Bool {
+    guard let laterScanMs, later[name]?.metadata.atMs ?? .max >= laterScanMs else { return false }
+    let scanned: SavedMetadata? = later[name].flatMap { $0.metadata.atMs == laterScanMs ? $0.metadata : nil }
+    return scanned?.policies?.effective ?? TopicPolicies() != policies ?? TopicPolicies()
+  }
+
   /// Whether a deletion took only partitions, which leaves the topic's record.
   private func hasOutlived(_ deletionMs: Int64, _ saved: SavedMetadata, createdAtMs: Int64?) -> Bool {
     guard saved.partitions != nil, let createdAtMs else { return false }
-    return createdAtMs < deletionMs - LogSurvey.skewMs || !hasLaterScan && saved.atMs < deletionMs
+    return createdAtMs < deletionMs - LogSurvey.skewMs || laterScanMs == nil && saved.atMs < deletionMs
   }
 
   private func isPast(_ manifest: Manifest) -> Bool { manifest.writtenAtMs <= scope.atMs - LogSurvey.skewMs }
