@@ -215,6 +215,11 @@ package final class SubscriptionReplica: @unchecked Sendable {
     reporter.changed()
   }
 
+  /// Notes how far the last table has come. It may have been in another region since, so the next run must not get the credit.
+  package func endTableRun() async {
+    if record.table.isRunning { _ = try? await translate() }
+  }
+
   /// A `readCompacted` consumer is about to attach.
   /// - Parameters:
   ///   - takeover: the current epoch, if a forced failover began it.

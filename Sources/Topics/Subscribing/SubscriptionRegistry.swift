@@ -79,6 +79,9 @@ package struct SubscriptionRegistry: Sendable {
   ) async throws -> SubscriptionConsumer {
     let subscription = try await subscription(for: spec, policies)
     let hasWaited: Bool = spec.isDurable ? try await confirm(subscription) : false
+    if spec.isDurable, spec.options.wantsCompacted {
+      try await topic.inTask { _ in await subscription.replica?.endTableRun() }
+    }
     return try await topic.onLoop { topic in
       if hasWaited, let home = topic.fence?.home, home.access(for: .consumer, in: topic.localCluster) != .serve {
         throw BrokerError.notReady("Namespace \(topic.name.namespace) is failing over: look the topic up again")

@@ -48,7 +48,8 @@ extension SubscriptionCopy {
       try await us.flush()
       try await mesh.cut("us", "eu")
       try await us.readTable(["us-0", "us-1", "us-2", "us-3"])
-      try await pause(for: .seconds(1))
+      // Less than the interval at which acknowledgements are translated.
+      try await pause(for: .milliseconds(10))
       try await eu.readTable(["us-0", "us-1"])
       try await pause(for: .milliseconds(10))
       try await body(mesh, us, eu)
