@@ -393,3 +393,26 @@ def test_a_proxy_passes_admin_calls_on_over_tls_without_lending_its_certificate(
         url = f"https://localhost:{front}/admin/v2/tenants"
         statuses = [requests.get(url, verify=trust, timeout=20, **proof).status_code for proof in proofs]
         assert statuses == [401, 401, 403, 200, 200]
+
+
+def test_a_proxy_is_ready_only_when_all_its_ports_listen(tmp_path):
+    chain, key = certificate(tmp_path, "us")
+    # Many forwarded ports make the start long enough to observe.
+    admin, nobody, *others = free_ports(100)
+    flags = [f"--{kind}-port={port}" for kind, port in zip(["pulsar", "pulsar-tls", "admin-tls"], others)]
+    flags += [f"--forward={port}=127.0.0.1:{nobody}" for port in others[3:]]
+    flags += [f"--admin-port={admin}", f"--tls-cert={chain}", f"--tls-key={key}", "--bind-address=127.0.0.1"]
+
+    def is_ready():
+        with socket.create_connection(("127.0.0.1", admin), 10) as probe:
+            probe.sendall(b"GET /status.html HTTP/1.1\r\nHost: proxy\r\n\r\n")
+            return probe.recv(12, socket.MSG_WAITALL) == b"HTTP/1.1 200"
+
+    with Cluster(tmp_path, brokers=1) as cluster:
+        cluster.commands["proxy"] = [BINARY, "proxy", "--metadata-store-url", cluster.metadata, *flags]
+        for _ in range(5):
+            cluster.start("proxy")
+            eventually(is_ready, 60, every=0, what="the proxy is ready")
+            for port in [others[2], *reversed(others)]:
+                socket.create_connection(("127.0.0.1", port), 10).close()
+            cluster.end("proxy", signal.SIGKILL)

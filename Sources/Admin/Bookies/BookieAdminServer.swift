@@ -48,8 +48,10 @@ public final class BookieAdminServer: Sendable {
       return .text(PrometheusText.render(samples), contentType: PrometheusText.contentType)
     }
     routes.get("/metrics", needs: .scrape, scrape)
+    // Neither port answers before the other listens, because an answer says that the bookie is ready.
+    let opening: EventLoopPromise<RouteTable<Route>> = group.next().makePromise()
     let responder = AdminResponder(
-      routes: LazyRoutes { [table = routes.table] in group.next().makeSucceededFuture(table) },
+      routes: LazyRoutes { opening.futureResult },
       doorkeeper: configuration.doorkeeper,
       maximumBodySize: configuration.maximumBodySize,
       logger: logger)
@@ -67,9 +69,11 @@ public final class BookieAdminServer: Sendable {
             responder, configuration, port: tlsPort, tls: context, group: group))
       }
     } catch {
+      opening.fail(error)
       for listener in listeners { await listener.stop() }
       throw error
     }
+    opening.succeed(routes.table)
     return BookieAdminServer(listeners: listeners, tlsContext: tlsContext, isForMetrics: isForMetrics)
   }
 

@@ -74,21 +74,30 @@ package struct ProxyProcess: Sendable {
         }
         parts.add("port \(port)") { await listener.close() }
       }
-      try await open(adminPort, adminTLSPort, front) { port, tls in
-        var http = HTTPServerConfiguration().sharing(options.arrivals)
-        http.proxyProtocol = adminProxyProtocol ?? (options.expectsHeader ? .optional : .off)
-        let server = try await HTTPServer.start(
-          host: bindAddress, port: port, tls: tls, configuration: http, group: group
-        ) {
-          await service.respond(to: $0, on: group.any())
-        }
-        parts.add("port \(port)") { await server.stop() }
-      }
       for forward in forwards {
         try await open(forward.port, nil, nil) { port, _ in
           let listener: Listener = try await forward.listen(host: bindAddress, for: service, group: group)
           parts.add("port \(port)") { try await listener.close().get() }
         }
+      }
+      // The admin ports report readiness, so they are bound last, and neither answers before the other listens.
+      let opening: EventLoopPromise<Void> = group.next().makePromise()
+      do {
+        try await open(adminPort, adminTLSPort, front) { port, tls in
+          var http = HTTPServerConfiguration().sharing(options.arrivals)
+          http.proxyProtocol = adminProxyProtocol ?? (options.expectsHeader ? .optional : .off)
+          let server = try await HTTPServer.start(
+            host: bindAddress, port: port, tls: tls, configuration: http, group: group
+          ) {
+            guard (try? await opening.futureResult.get()) != nil else { return HTTPResponse(status: 503) }
+            return await service.respond(to: $0, on: group.any())
+          }
+          parts.add("port \(port)") { await server.stop() }
+        }
+        opening.succeed(())
+      } catch {
+        opening.fail(error)
+        throw error
       }
       if let name {
         await MemberUpkeep(metadata: metadata, parts: parts, loop: group.next(), logger: logger).start(
