@@ -276,6 +276,8 @@ def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, conn
         assert client.receive_until(reader, b"plain") == []
         assert client.visible(topic) == [b"whole", b"plain"]
 
+    assert "us missed a forced failover" in sites.run("failover", "plan", ORDERS, "--to=us", code=None)
+
     # Only `us` shows the transaction, and it is the only source.
     client.close()
     for topic in (debits, credits):

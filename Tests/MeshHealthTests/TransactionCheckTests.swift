@@ -11,12 +11,12 @@ import Testing
   private func findings(
     _ topics: [[Part]?], capable: [String] = ["us", "eu"], lost: [String] = [],
     quorum: ReplicationQuorum? = ReplicationQuorum(regions: 2),
-    crossing: FailoverFacts.Crossing? = nil
+    crossing: FailoverFacts.Crossing? = nil, home: NamespaceHome = NamespaceHome()
   ) -> [Finding]? {
     var survey = FailoverSurvey()
     for name in ["us", "eu"] {
       var state = FailoverState(
-        namespace: "public/default", region: name, home: NamespaceHome(), address: BrokerAddress(ClusterData()),
+        namespace: "public/default", region: name, home: home, address: BrokerAddress(ClusterData()),
         destinations: [])
       state.hasTransactions = capable.contains(name) ? true : nil
       survey.states[name] = state
@@ -33,6 +33,21 @@ import Testing
       namespace: .publicDefault, target: "eu", survey: survey,
       facts: ["us": facts], quorum: quorum
     ).findings
+  }
+
+  @Test func aTargetThatMissedAForcedFailoverCanHaveVoidOutput() {
+    func codes(lost: Set<String>, isLossless: Bool = false, _ topic: [Part]? = []) -> [Finding.Code]? {
+      let address = BrokerAddress(ClusterData())
+      var home = NamespaceHome().activating("eu", at: address, nowMs: 1)
+        .activating("us", at: address, lost: lost, nowMs: 2)
+      if isLossless { home.takeover?.losslessIn = "1" }
+      return findings([topic], home: home)?.map(\.code)
+    }
+    #expect(codes(lost: ["eu"]) == [.voidTransactions])
+    #expect(codes(lost: ["ap"]) == [])
+    #expect(codes(lost: []) == [])
+    #expect(codes(lost: ["eu"], isLossless: true) == [])
+    #expect(codes(lost: ["eu"], nil) == nil)
   }
 
   @Test func aNamespaceWithoutTransactionsGetsNoCheck() {

@@ -32,6 +32,7 @@ extension Finding {
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill, vote
     case clientAddress, credentials, application, openTransactions, noTransactions, crossNamespaceTransactions
+    case voidTransactions
 
     // From the plan of another operation.
     case operation
