@@ -181,6 +181,7 @@ def test_a_table_that_stops_while_repeating_is_completed_or_reported(table, retu
         eu.kill()
         eu.start()
         shows("may have kept old values")
+        assert "may have kept old values" in table.run("doctor", code=1)
         table.run("topics reset-cursor {}/t -s s --message-id earliest --context eu")
         table.run("lag --subs --until-ok --max-wait 30s --namespace {}")
         assert table.consume(us, 3) == pairs

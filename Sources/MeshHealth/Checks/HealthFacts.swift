@@ -26,6 +26,9 @@ extension Finding {
     all += facts.lag.addressProblems.map(\.finding)
     all += facts.lag.copies.flatMap(\.findings)
     all += facts.statuses.flatMap { status in (status.stuckProducers ?? []).map { $0.finding(in: status.region) } }
+    for status in facts.statuses {
+      all += (status.subscriptions ?? []).compactMap { $0.skipFinding(in: status.region) }
+    }
     all += facts.lag.backups.map(\.finding)
     all += MessageIDChecks(lag: facts.lag, statuses: facts.statuses).findings
     all += ConfigurationChecks(statuses: facts.statuses, policies: facts.inspection?.policies ?? [:]).findings

@@ -56,6 +56,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
       .witness:
       finding.code.rawValue
     case .link, .path, .canary: "\(finding.code.rawValue) to \(to)"
+    case .wouldSkip: "subscriptions to \(to)"
     case .gap: "gaps to \(to)"
     case .linkWarning: "sync to \(to)"
     case .closed: "open to clients"

@@ -90,7 +90,7 @@ struct FailoverChecks {
     add(
       .critical, .wouldSkip, "consumers of these subscriptions of \(source) would skip messages in \(target)",
       items: list { $0.copy?.wouldSkip == true },
-      remedy: "Let the consumers in \(source) process those messages first. See `meridian lag --subs`.")
+      remedy: SubscriptionLag.skipRemedy(for: "\(namespace)", in: source))
     add(
       situation.isUnattended && !list(\.isStuck).isEmpty ? .critical : .warning,
       .staleSubscription, "\(target) has not confirmed the position of these subscriptions of \(source)",

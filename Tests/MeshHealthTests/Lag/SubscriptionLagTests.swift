@@ -40,6 +40,17 @@ import Testing
     #expect(lag(skipping).filtered(link: nil, namespace: "a/c").verdict() == .ok)
   }
 
+  @Test func doctorFailsOnlyForACopyThatWouldSkip() {
+    func failures(_ groups: SubscriptionLag...) -> [DoctorRow] {
+      DoctorRow.all(in: HealthFacts(Fixture.view(status(groups)), nowMs: 1)).filter { $0.status == .fail }
+    }
+    #expect(failures(group([0, 60, nil])) == [])
+    let rows = failures(group([0, 0], wouldSkip: true), group([0], in: "a/c"))
+    #expect(rows.map { "\($0.of): \($0.check)" } == ["us: subscriptions to eu"])
+    #expect(rows.first?.found.hasPrefix("2 subscriptions of a/b in us would skip messages in eu, such as s") == true)
+    #expect(rows.first?.commands == ["meridian lag --subs --namespace a/b"])
+  }
+
   @Test func anIncompleteOrOldReportIsUnknown() {
     var (partial, earlier) = (status([group([0])]), status([]))
     (partial.isComplete, earlier.subscriptions) = (false, nil)
