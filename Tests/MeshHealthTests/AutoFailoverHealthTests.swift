@@ -1,5 +1,6 @@
 import Catalog
 import Failover
+import Statistics
 import TestSupport
 import Testing
 
@@ -157,6 +158,19 @@ import Testing
     }
     let relayed = try RegionStatus(decoding: status.encoded())
     #expect(relayed.isTruncated && relayed.votes?.first?.namespace == "a/n999")
+  }
+
+  @Test func doctorNamesASkippingSubscriptionOnce() {
+    var skipping = SubscriptionLag(namespace: "a/b", to: "eu")
+    skipping.add(SubscriptionCopyStats(subscription: "s", region: "eu", wouldSkip: true), of: "persistent://a/b/t")
+    let remedy = SubscriptionLag.skipRemedy(for: "a/b", in: "us")
+    let known = StandbyFinding(standby: "eu", code: "wouldSkip", isProblem: true, text: "would skip", remedy: remedy)
+    for (readiness, check) in [([], "subscriptions to eu"), ([known], "automatic failover")] {
+      var all = statuses { $0.readiness = readiness }
+      all[0].subscriptions = [skipping]
+      let rows = DoctorRow.all(in: HealthFacts(MeshView(all.map { Fixture.answer($0) }), nowMs: 100_000))
+      #expect(rows.filter { $0.found.contains("would skip") && $0.status == .fail }.map(\.check) == [check])
+    }
   }
 
   @Test func aHoldIsNeverOK() {

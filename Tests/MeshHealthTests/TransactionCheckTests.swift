@@ -41,7 +41,9 @@ import Testing
       var home = NamespaceHome().activating("eu", at: address, nowMs: 1)
         .activating("us", at: address, lost: lost, nowMs: 2)
       if isLossless { home.takeover?.losslessIn = "1" }
-      return findings([topic], home: home)?.map(\.code)
+      let found = findings([topic], home: home)
+      #expect(found?.atLeast(.warning).first == nil)
+      return found?.map(\.code)
     }
     #expect(codes(lost: ["eu"]) == [.voidTransactions])
     #expect(codes(lost: ["ap"]) == [])

@@ -26,8 +26,11 @@ extension Finding {
     all += facts.lag.addressProblems.map(\.finding)
     all += facts.lag.copies.flatMap(\.findings)
     all += facts.statuses.flatMap { status in (status.stuckProducers ?? []).map { $0.finding(in: status.region) } }
+    // The checks of a standby can already have found the same subscriptions.
+    let advised: [String] = all.with(.autoFailover).atLeast(.warning).map(\.remedy)
     for status in facts.statuses {
-      all += (status.subscriptions ?? []).compactMap { $0.skipFinding(in: status.region) }
+      let skipping: [Finding] = (status.subscriptions ?? []).compactMap { $0.skipFinding(in: status.region) }
+      all += skipping.filter { !advised.contains($0.remedy) }
     }
     all += facts.lag.backups.map(\.finding)
     all += MessageIDChecks(lag: facts.lag, statuses: facts.statuses).findings

@@ -53,17 +53,18 @@ struct TransactionCheck: Sendable {
       remedy: "Upgrade the brokers of \(target) if necessary, and set transactionCoordinatorEnabled=true there.")
   }
 
-  /// A region that a forced failover left behind keeps the commits that it had applied.
+  /// A region that a forced failover left behind keeps the commits that it had applied. It is only a notice, because
+  /// no message is compared: a warning would still stop a strict run after the repair.
   private var missedTakeover: Finding? {
     guard survey.home.takeover?.regions.contains(target) == true, !survey.home.isLosslessElection(from: target) else {
       return nil
     }
     return Finding(
-      .voidTransactions, .warning, of: subject,
+      .voidTransactions, .notice, of: subject,
       "\(target) missed a forced failover, so it can deliver the output of transactions that the failover voided",
       remedy:
-        "Run `meridian verify \(namespace)` first, and replace the topics that differ in \(target): see "
-        + "docs/guides/rebuild-a-region.md#refill-one-topic")
+        "The plan does not check that. Run `meridian verify \(namespace)`, and replace the topics that differ in "
+        + "every region that missed it: see docs/guides/rebuild-a-region.md#refill-one-topic")
   }
 
   private var missingQuorum: Finding? {

@@ -18,6 +18,7 @@ extension SubscriptionLag {
 
   static func skipRemedy(for namespace: String, in region: String) -> String {
     "Run `meridian lag --subs --namespace \(namespace)` for the reasons. Unless it asks for a reset, let the consumers "
-      + "in \(region) process those messages before they move."
+      + "in \(region) process those messages before they move. If none run there, see "
+      + "docs/concepts/replicated-subscriptions.md#when-copies-start-at-different-positions"
   }
 }

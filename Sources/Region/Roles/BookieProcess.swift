@@ -110,7 +110,7 @@ public struct BookieProcess: Sendable {
           bookies: [bookie], ledgers: ledgers, autoRecovery: autoRecovery, settings: settings),
         isForMetrics: isForMetrics, group: group, logger: logger)
     } catch {
-      throw RegionError("\(error) (--http-port)")
+      throw RegionError("\(error) (--http-port\(server.tlsPort == nil ? "" : " or httpServerTlsPort"))")
     }
   }
 
