@@ -151,4 +151,13 @@ import Transport
       #expect(rows(us) == expected && Fixture.view(us).lag(asOfMs: 0).verdict() == verdict)
     }
   }
+
+  @Test func anUnfinishedRefillFails() {
+    var (status, state) = (Fixture.status("eu", to: ["us"]), NamespaceState(namespace: "a/b"))
+    state.refilling = "persistent://a/b/t x"
+    status.namespaces = [state]
+    let rows = DoctorRow.all(in: HealthFacts(Fixture.view(status), nowMs: 1)).filter { $0.check == "refill" }
+    #expect(rows.map(\.status) == [.fail])
+    #expect(rows.first?.commands == ["meridian replication refill 'persistent://a/b/t x' --region eu"])
+  }
 }

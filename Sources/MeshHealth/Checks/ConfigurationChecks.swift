@@ -7,7 +7,8 @@ struct ConfigurationChecks {
   let policies: [String: [String: [String: String]]]
 
   var findings: [Finding] {
-    [incomplete, statuses.flatMap(restores), statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 }
+    let unfinished: [Finding] = statuses.flatMap(restores) + statuses.flatMap(refills)
+    return [incomplete, unfinished, statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 }
   }
 
   private var incomplete: [Finding] {
@@ -16,6 +17,20 @@ struct ConfigurationChecks {
         .unchecked, .notice, of: .init(region: $0.region),
         "the region's report does not cover all topics, so gaps, quorums, cursors and retention were not fully checked",
         remedy: "Check that all of its brokers are up and upgraded, and run the command again.")
+    }
+  }
+
+  /// A refill usually puts the region in doubt, which has its own finding.
+  private func refills(in status: RegionStatus) -> [Finding] {
+    let doubted: Set<String> = Set((status.copies ?? []).filter(\.isInDoubt).map(\.namespace.description))
+    return status.namespaces.compactMap { state in
+      guard let subject: String = state.refilling, !doubted.contains(state.namespace) else { return nil }
+      return Finding(
+        .refill, .warning, of: .init(region: status.region, namespace: state.namespace),
+        "the refill of \(subject) is unfinished, so a failover to \(status.region) is refused",
+        remedy:
+          "If its command has stopped, run `meridian replication refill \(ShellWord.quoted(subject)) --region "
+          + "\(status.region)`, or end it with --cancel.")
     }
   }
 

@@ -60,7 +60,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .gap: "gaps to \(to)"
     case .linkWarning: "sync to \(to)"
     case .closed: "open to clients"
-    case .restore: "restore"
+    case .restore, .refill: finding.code.rawValue
     case .address: "names and ports"
     case .refusedReplicator: "replication from Pulsar"
     case .heldBackTopic, .abandonedTransaction, .crossNamespaceTransactions: "transaction"

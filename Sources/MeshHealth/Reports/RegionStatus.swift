@@ -229,6 +229,8 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var renumbering: RenumberingReason?
   /// Nil if a broker has not counted them.
   package var clients: ClientCount?
+  /// The namespace or topic of an unfinished refill of this region.
+  package var refilling: String?
 
   package init(namespace: String) { self.namespace = namespace }
 

@@ -95,6 +95,9 @@ final class NamespaceStates: Sendable {
     state.sharedAddress = policies.sharedAddress
     state.hasRetention = broker.resolver.hasRetention(name)
     state.epochsLeft = policies.home?.epochsLeft
+    if let order = policies.refill, order.purpose == .refill, order.region == local {
+      state.refilling = order.topic ?? name.description
+    }
     if let home = policies.home, home.messageIDs == .shared {
       state.renumbering = SeriesRules(home).outlook(in: local, standing: policies.seriesMark(in: local)).reason
     }

@@ -89,7 +89,7 @@ final class Remedies: @unchecked Sendable {
       let last: [Remedy] = says("rebuild it") ? [.rebuild(region)] : says("catch up") ? [.consumeBacklog] : []
       return named.map { .replace($0.partitionedTopic, region) } + last
     case .pause: return sites.members.filter { says("--to \($0)") }.map { .resume(from: region, to: $0) }
-    case .closed: return [.refill(region)]
+    case .closed, .refill: return [.refill(region)]
     case .restore: return [.abandonRestore(region)]
     case .sharedAddress where says("disagree"): return [.storeAddress]
     case .oneSided: return [.enableReplication]
