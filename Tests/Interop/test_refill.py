@@ -319,3 +319,17 @@ def test_the_way_out_of_a_rebuilt_origins_residency_rule_works(tmp_path):
         cli(sites, f"{remedy} --context eu")
         cli(sites, refill)
         assert ap.admin("GET", "persistent/acme/orders") == []
+
+
+def test_doctor_names_an_order_that_is_left_only_in_the_target(tmp_path):
+    with Sites(tmp_path) as sites:
+        us, eu = sites.all
+        enable(sites)
+        publish(us, range(10))
+        eventually(lambda: entries(eu) == 10)
+        order = {"id": 1, "purpose": "refill", "region": "eu", "sources": ["us"], "lostRegions": []}
+        order |= {"holdsProducers": False, "bytesPerSecond": 0}
+        eu.admin("POST", "/meridian/v1/namespaces/acme/orders/refill", order)
+        eventually(lambda: "the refill of acme/orders is unfinished" in cli(sites, "doctor", 1), 60, every=1)
+        cli(sites, "replication refill acme/orders --region eu --cancel")
+        eventually(lambda: cli(sites, "doctor"), 60, every=1)
