@@ -9,8 +9,8 @@ struct DoctorCommand: AsyncParsableCommand {
       Checks members, etcd, witnesses, token revocations, \
       addresses, clocks, versions, certificates, storage, object stores, bundle owners, ledger replicas, links, \
       canaries, gaps, quorums, backlog limits, replication cursors, subscriptions that would skip and lost messages. \
-      Pauses, policy drift, one-sided replication and a destination without retention are notices. A check that could not run is listed too. \
-      The command makes no changes.
+      Pauses, policy drift, one-sided replication and a destination without retention are notices. A check that \
+      could not run is listed too. The command makes no changes.
 
       A terminal shows the verdict and one finding for each cause, with commands that can be pasted. A pipe gets a row \
       for each check.
