@@ -151,6 +151,8 @@ package struct SubscriptionRegistry: Sendable {
   /// A reader's subscription lives in memory only, and ends when its consumer goes for good.
   private func openReader(_ spec: SubscribeSpec, initial: InitialPosition) async throws -> Subscription {
     try await topic.onLoop { topic in
+      // The topic may have closed since the reader was admitted, and would never dismiss it.
+      try topic.requireOpen()
       if let existing = self[spec.subscription], !existing.isClosed { return existing }
       var start = initial
       // A client that begins at a time names the first message as well.

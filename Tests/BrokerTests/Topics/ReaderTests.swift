@@ -1,6 +1,7 @@
 @testable import Topics
 @testable import Catalog
 import PulsarWire
+import Schemas
 import TestSupport
 import Testing
 import TopicLog
@@ -74,6 +75,27 @@ import TopicLog
         $0.initialPosition = .latest
       }
       #expect(try await client.text() == "m0")
+      try await client.close()
+    }
+  }
+
+  /// Attached to the closed topic, it would wait for ever on a healthy connection.
+  @Test(arguments: [false, true]) func anUnloadDuringTheSchemaCheckRefusesTheConsumer(isDurable: Bool) async throws {
+    try await TestRegion.with { region in
+      let name = try TopicName("t")
+      let client = try await region.connect()
+      region.metadata.delayWrite(of: SchemaStore.root) { try await region.broker.operations.unloadTopic(name) }
+      let typed: (inout ProtoCommandSubscribe) -> Void = {
+        ($0.durable, $0.schema) = (isDurable, SchemaDefinition(.string).proto(named: "t"))
+      }
+      try await client.sendSubscribe(name.description, "s", typed)
+      #expect(try await client.receive(.error).error.error == .serviceNotReady)
+      try await client.subscribe(name.description, "s", typed)
+      let publisher = try await region.connect()
+      try await publisher.producer(name.description)
+      try await publish(publisher, 0..<1)
+      #expect(try await client.text() == "m0")
+      try await publisher.close()
       try await client.close()
     }
   }
