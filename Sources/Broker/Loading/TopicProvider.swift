@@ -171,9 +171,18 @@ package final class TopicProvider: Sendable {
     async throws -> LoadedTopic
   {
     do {
+      var revision: UInt64 = resolver.policyRevision
       let loaded: LoadedTopic = try await load(
         name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
+      // Policies may have changed during the load, and again until a sweep can find the topic.
+      if exchange(&revision, with: resolver.policyRevision) != revision { await policyUpdater.refresh(loaded) }
       idleTopics.forget(name)
+      directory.noteLoaded(loaded)
+      if resolver.policyRevision != revision { await policyUpdater.refresh(loaded) }
+      // The report of a takeover during the load has found nothing to unload.
+      if case .persistent(let topic) = loaded {
+        topic.eventLoop.execute { if topic.log.isTakenOver { Task(on: topic.eventLoop) { await self.unload(topic) } } }
+      }
       return loaded
     } catch {
       switch (error as? BrokerError)?.kind {
@@ -197,7 +206,6 @@ package final class TopicProvider: Sendable {
   {
     let ticket: LoadSchedule.Ticket? = name.isPersistent ? try await loadQueue.enter(name) : nil
     defer { if let ticket { loadQueue.leave(ticket) } }
-    let revision = resolver.policyRevision
     let namespace = try await resolver.namespacePolicies(name.namespace)
     try context.ownership?.require(name)
     // Topics do not outlive a session, so none confirms entries with a term from before it.
@@ -247,8 +255,6 @@ package final class TopicProvider: Sendable {
       await topic.close()
       throw error
     }
-    // Policies that changed while the topic was being loaded.
-    if resolver.policyRevision != revision { await policyUpdater.refresh(.persistent(topic)) }
     return .persistent(topic)
   }
 

@@ -122,6 +122,9 @@ package final class TopicDirectory: Sendable {
     }
   }
 
+  /// Shows the topic to sweeps while its load is still running. Only that load may call it.
+  func noteLoaded(_ topic: LoadedTopic) { state.withLockedValue { $0.slots[topic.name]?.stage = .loaded(topic) } }
+
   private func obtain(
     _ name: TopicName, isVisit: Bool, _ load: @escaping @Sendable () async throws -> LoadedTopic
   ) async throws -> (Slot, isNew: Bool) {
