@@ -386,7 +386,10 @@ package final class NonPersistentTopic: @unchecked Sendable {
       self.replication.stop()
       for producer in self.producers.values {
         producer.markClosed(mute: false)
-        producer.announce(.closedByBroker)
+        let reason: String = "Topic \(self.name) is being unloaded: look it up again"
+        producer.announce(
+          producer.isWaiting
+            ? .refused(requestID: producer.spec.requestID, .serviceNotReady, reason) : .closedByBroker)
       }
       self.producers = [:]
       for subscription in self.subscriptions.values { subscription.close(.topicClosed) }

@@ -218,21 +218,18 @@ package struct ProducerRegistry: Sendable {
     forget(producer)
   }
 
-  package func disconnectClients(reason: String) {
+  /// Clients keep their pending messages, and reconnect until they are admitted.
+  package func disconnectClients(reason: String = "The broker has closed the topic's producers: try again") {
     // Those that wait for exclusive access go first, so that none is promoted, and with an error that they retry.
     for producer in values where producer.isWaiting {
       producer.announce(.refused(requestID: producer.spec.requestID, .serviceNotReady, reason))
       close(producer, requestID: nil)
     }
-    disconnectClients()
-  }
-
-  /// Clients keep their pending messages, and reconnect until they are admitted.
-  package func disconnectClients() {
     for producer in values where producer.kind == .client { disconnect(producer) }
   }
 
   func disconnectAll() {
+    disconnectClients()
     for producer in values { disconnect(producer) }
   }
 

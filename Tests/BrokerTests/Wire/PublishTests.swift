@@ -169,6 +169,25 @@ import Testing
     }
   }
 
+  /// Clients retry this error, but take `ProducerFenced` as final.
+  @Test(arguments: ["persistent", "non-persistent"]) func anUnloadAsksWaitingProducersToRetry(domain: String)
+    async throws
+  {
+    try await TestRegion.with { region in
+      let name = try TopicName("\(domain)://public/default/t")
+      let (holder, standby) = (try await region.connect(), try await region.connect())
+      try await holder.producer(name.description) { $0.producerAccessMode = .exclusive }
+      for id in UInt64(1)...4 {
+        try await standby.producer(name.description, id: id) { $0.producerAccessMode = .waitForExclusive }
+      }
+      try await region.broker.operations.unloadTopic(name)
+      for _ in 1...4 { #expect(try await standby.receive(.error).error.error == .serviceNotReady) }
+      _ = try await holder.receive(.closeProducer)
+      try await holder.close()
+      try await standby.close()
+    }
+  }
+
   @Test func garbageEndsOnlyItsOwnConnection() async throws {
     try await TestRegion.with { region in
       let good = try await region.connect()
