@@ -83,7 +83,10 @@ package struct SubscriptionRegistry: Sendable {
       try await topic.inTask { _ in await subscription.replica?.endTableRun() }
     }
     return try await topic.onLoop { topic in
-      if hasWaited, let home = topic.fence?.home, home.access(for: .consumer, in: topic.localCluster) != .serve {
+      // A failover may have sent the durable consumers away since this one was admitted, to flush their acknowledgements.
+      if let home = topic.fence?.home, hasWaited || spec.isDurable && home.isActive(topic.localCluster),
+        home.access(for: .consumer, in: topic.localCluster) != .serve
+      {
         throw BrokerError.notReady("Namespace \(topic.name.namespace) is failing over: look the topic up again")
       }
       do {
