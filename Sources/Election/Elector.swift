@@ -41,6 +41,8 @@ package struct Elector<Home: ElectedHome>: Sendable {
 
   /// The other voters that do not answer.
   package var silentVoters: Set<String> { Set(site.peers.filter { !$0.value.condition.isAnswering }.keys) }
+  /// Those that have answered since this elector started.
+  package var heardVoters: Set<String> { Set(site.peers.filter { $0.value.leases.answered > .distantPast }.keys) }
 
   /// Whether this region waits for the other voters' votes: see ``ElectionEvent/rejoin(namespace:_:)``.
   package func isRejoining(_ namespace: String) -> Bool { enrolment.isOrdered(namespace) }

@@ -1,6 +1,7 @@
 """Faults of clients and of other regions that health or a command must name."""
 
 import contextlib
+import shutil
 
 import pytest
 import wire
@@ -107,6 +108,30 @@ def test_a_restored_winner_does_not_hide_acknowledged_messages(tmp_path):
         path = f"persistent/{drill.namespace}/t/stats"
         eventually(lambda: voters.eu.admin("GET", path)["subscriptions"]["work"]["msgBacklog"] == 6, 90)
         assert "withdrawing" not in (voters.us.directory / "log").read_text()
+
+
+def test_a_winner_restored_by_a_moment_neither_vouches_for_messages_nor_hides_them(tmp_path):
+    with Voters(tmp_path) as voters, AutoDrill(voters, "moment", "") as drill:
+        us, eu = voters.us, voters.eu
+        publish(drill, "t", [0])
+        with contextlib.closing(us.client()) as client:
+            producer = client.create_producer(f"{drill.namespace}/t", batching_enabled=False)
+            # The witness would notice the restore if it fetched a mark meanwhile.
+            with down(voters["witness"]):
+                for number in (1, 2):
+                    producer.send(b"%d" % number)
+                with drill.frozen("eu"):
+                    shutil.copytree(eu.directory / "data", eu.directory / "snapshot")
+                for number in range(3, 6):
+                    producer.send(b"%d" % number)
+                us.kill()
+                restore_snapshot(eu)
+        drill.await_failover()
+        await_lag(drill, "unless its disks were restored")
+        us.start()
+        path = f"persistent/{drill.namespace}/t/stats"
+        eventually(lambda: eu.admin("GET", path)["subscriptions"]["work"]["msgBacklog"] == 6, 90)
+        assert "withdrawing" not in (us.directory / "log").read_text()
 
 
 def test_an_added_region_hears_of_restored_messages_and_void_output(tmp_path):

@@ -27,6 +27,8 @@ enum CopyCall: Codable, Sendable {
     let isRefilling: Bool
     /// Whether it replicates the namespace to the caller.
     let sendsBack: Bool
+    /// Of the broker that answers.
+    let uptimeMs: Int64?
   }
 
   /// The region runs Apache Pulsar or an earlier release.

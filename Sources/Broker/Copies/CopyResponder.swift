@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import Failover
 import FoundationEssentials
 import LinkWire
@@ -86,7 +87,8 @@ struct CopyResponder: Sendable {
       isRestored: record.isRestored, restoredAtMs: record.restoredAtMs, isUrgent: record.isUrgent(for: peer),
       needsResult: record.awaits.contains(peer) || record.shortfalls[peer] != nil,
       listed: record.shortfalls[peer]?.listed.map(\.topic) ?? [], isRefilling: policies.refill != nil,
-      sendsBack: broker.resolver.destinations(of: namespace).contains(peer))
+      sendsBack: broker.resolver.destinations(of: namespace).contains(peer),
+      uptimeMs: (.now() - broker.context.startedAt).nanoseconds / 1_000_000)
   }
 }
 
@@ -97,9 +99,15 @@ extension CopyResponder: RestoreInquiry {
     { return false }
   }
 
-  func wasRestored(_ region: String, in namespace: NamespaceName, sinceMs: Int64) async throws -> Bool {
+  func wasRestored(_ region: String, in namespace: NamespaceName, sinceMs: Int64, orRestartedWithin seconds: Double?)
+    async throws -> Bool
+  {
     do {
+      let askedAt: NIODeadline = .now()
       let standing: CopyCall.Standing = try await CopyCall.standing(of: region, in: namespace, from: broker)
+      // Only durations are compared, because the regions' clocks can differ.
+      let waited: Double = Double((.now() - askedAt).nanoseconds) / 1e9
+      if let seconds, let uptimeMs = standing.uptimeMs, Double(uptimeMs) / 1000 <= seconds + waited { return true }
       return standing.isRestored || standing.restoredAtMs ?? .min >= sinceMs
     } catch is CopyCall.Unsupported { return false }
   }

@@ -25,6 +25,7 @@ final class BrokerContext: Sendable {
   let authorityReader: NIOLockedValueBox<(@Sendable () async throws -> [String])?> = NIOLockedValueBox(nil)
   let copyChecks: NIOLockedValueBox<[String: CopyCheck]> = NIOLockedValueBox([:])
   let liveHosts: LiveHosts = LiveHosts()
+  let startedAt: NIODeadline = .now()
   let logger: Logger
 
   init(

@@ -44,12 +44,15 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     package var lateMessages: LateMessages
     /// The winner's incarnation in decimal, if an election has left it with every acknowledged message.
     package var losslessIn: String?
+    /// Set with ``losslessIn`` if the winner had not heard the lost region since its own start. No voter can tell that start
+    /// from a restore to the last seconds.
+    package var isAfterRestart: Bool?
 
     package init(regions: [String], lateMessages: LateMessages) {
       (self.regions, self.lateMessages) = (regions, lateMessages)
     }
 
-    /// Ignores ``losslessIn``: an earlier release drops it, and its copy must still be the same record.
+    /// Ignores the optional fields: an earlier release drops them, and its copy must still be the same record.
     package static func == (a: Takeover, b: Takeover) -> Bool {
       a.regions == b.regions && a.lateMessages == b.lateMessages
     }

@@ -21,8 +21,10 @@ extension Replicator {
   /// Whether the stream must not read on yet.
   func awaitsWithdrawal(on stream: OutboundStream) -> Bool {
     if !topic.isSavingWithdrawal {
-      let isUndecided: Bool = topic.reviewLateMessages(for: link.remote, promised: stream.promised) { region in
-        (region == link.remote ? self : topic.runningReplicators[region] as? Replicator)?.destination ?? .unknown
+      let isUndecided: Bool = topic.reviewLateMessages(for: link.remote, promised: stream.promised) {
+        replicator(to: $0)?.destination ?? .unknown
+      } backlogSeconds: {
+        replicator(to: $0)?.lag(now: .now()).flatMap { $0.isAgeKnown ? $0.seconds : nil }
       }
       guard isUndecided else {
         // Once some late messages are sent, all are.
@@ -48,6 +50,10 @@ extension Replicator {
   func applyWithdrawal(to verdict: EntryFilter.Verdict, _ entry: LogEntry) -> EntryFilter.Verdict {
     guard topic.log.withdrawn?.contains(entry) == true, case .send(let facts, _, _) = verdict else { return verdict }
     return topic.isSavingWithdrawal ? .held(facts) : .skip(facts)
+  }
+
+  private func replicator(to region: String) -> Replicator? {
+    region == link.remote ? self : topic.runningReplicators[region] as? Replicator
   }
 
   private var destination: WithdrawalRule.Destination {

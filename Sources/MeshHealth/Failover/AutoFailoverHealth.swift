@@ -95,10 +95,13 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   }
 
   /// The regions that were replaced without the loss of an acknowledged message, and have not returned.
-  var replaced: [String] {
-    let own: VoterReport? = reports.first { $0.voter == activeRegion && $0.term == latest.term && !$0.lacksLease }
-    return (own?.replacedWithoutLoss ?? []).filter { silentVoters.contains($0) }
+  var replaced: [String] { (winner?.replacedWithoutLoss ?? []).filter { silentVoters.contains($0) } }
+
+  private var winner: VoterReport? {
+    reports.first { $0.voter == activeRegion && $0.term == latest.term && !$0.lacksLease }
   }
+
+  fileprivate var isAfterRestart: Bool { winner?.isAfterRestart == true }
 
   /// Whether nothing is known to keep the active region from serving.
   var isServed: Bool { service.isEmpty && fitness.atLeast(.critical).isEmpty }
@@ -249,7 +252,13 @@ extension MeshLag {
     return
       "\(first.activeRegion) has taken over from \(first.replaced.joined(separator: " and ")) with every acknowledged message of "
       + first.namespace + (more > 0 ? " and \(Humanize.counted(more, "other namespace"))" : "")
-      + (moved.contains { hasGaps(in: $0.activeRegion, of: $0.namespace) } ? ", apart from its recorded gaps" : "")
+      + exceptions(to: moved)
+  }
+
+  /// What limits the claim that these takeovers have kept every acknowledged message.
+  func exceptions(to takeovers: [AutoFailoverHealth]) -> String {
+    (takeovers.contains { hasGaps(in: $0.activeRegion, of: $0.namespace) } ? ", apart from its recorded gaps" : "")
+      + (takeovers.contains(where: \.isAfterRestart) ? ", unless its disks were restored when it restarted" : "")
   }
 
   /// A standby can be elected although it lacks messages that an operator has skipped.

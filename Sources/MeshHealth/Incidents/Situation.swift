@@ -4,7 +4,7 @@ import Statistics
 struct Situation {
   private enum Service: Hashable {
     case served(by: String, standbys: [String])
-    case tookOver(by: String, from: [String], hasGaps: Bool)
+    case tookOver(by: String, from: [String], exceptions: String)
     case held(by: String)
     case stopped(at: String)
     /// With the standbys that can be elected.
@@ -96,7 +96,7 @@ struct Situation {
     guard isCurrent(active) else { return nil }
     guard let election else { return .served(by: active, standbys: []) }
     if !election.replaced.isEmpty, !lag.mayLack(namespace) {
-      return .tookOver(by: active, from: election.replaced, hasGaps: lag.hasGaps(in: active, of: namespace))
+      return .tookOver(by: active, from: election.replaced, exceptions: lag.exceptions(to: [election]))
     }
     return .served(by: active, standbys: election.findings.atLeast(.warning).isEmpty ? election.eligibleStandbys : [])
   }
@@ -115,11 +115,11 @@ struct Situation {
       (2, "Producers of \(names) get no receipts in \(region): the replication quorum is not reached.")
     case .everywhere(let silent):
       (3, "Clients of \(names) in \(Humanize.list(silent)) are not moved to another region.")
-    case .tookOver(let region, let lost, let hasGaps):
+    case .tookOver(let region, let lost, let exceptions):
       (
         4,
         "\(region) serves \(names). It has taken over from \(Humanize.list(lost)) with every acknowledged message"
-          + (hasGaps ? ", apart from its recorded gaps." : ".")
+          + exceptions + "."
       )
     case .served(let region, let standbys):
       (

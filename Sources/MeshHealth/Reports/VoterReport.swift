@@ -51,6 +51,8 @@ package struct VoterReport: Codable, Sendable, Equatable {
   let publicAddress: AddressStatus?
   /// The regions that the active one has replaced without losing an acknowledged message.
   let replacedWithoutLoss: [String]?
+  /// Whether it has done so after a restart, and without hearing them again.
+  let isAfterRestart: Bool?
   /// The decision that two regions may have served, if it is recent.
   let overlap: String?
   /// The policies that `failover auto enable` would turn on; nil for none.
@@ -71,6 +73,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
     (sickVoters, readiness) = (state.sickVoters, state.readiness)
     publicAddress = state.publicAddress.flatMap { $0.failing.isEmpty && $0.unchecked.isEmpty ? nil : $0 }
     replacedWithoutLoss = isLossless && state.takeover == nil ? state.home.takeover?.regions : nil
+    isAfterRestart = state.home.takeover?.isAfterRestart
     overlap = state.decisions.last { $0.kind == "overlapped" && age($0.atMs) < Self.overlapSeconds }?.text
     heldRegions = state.home.heldRegions.isEmpty ? nil : state.home.heldRegions
     takeover = state.takeover.map { Takeover(from: $0.from, ageSeconds: age($0.sinceMs ?? nowMs), problem: $0.problem) }

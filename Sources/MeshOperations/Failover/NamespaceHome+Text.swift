@@ -17,7 +17,7 @@ extension NamespaceHome {
     let isLossless: Bool = takeover.losslessIn != nil
     let kind: String = hasVoters || isLossless ? "did not wait for \(regions)" : "was forced"
     let fate: String =
-      isLossless && takeover.lateMessages == .deliver
+      isLossless && takeover.isAfterRestart != true && takeover.lateMessages == .deliver
       ? "got no receipt, and are withdrawn where possible" : takeover.lateMessages.fate
     return [
       "The failover \(kind). Messages that it left in \(regions) \(fate).",

@@ -116,8 +116,9 @@ package struct RebuildPlan: OperationPlan {
     let own: RefillState = try await region.refillState(of: namespace.name, to: region.name)
     namespace.isNew = isClosed || !own.hasNamespace
     let takeover: NamespaceHome.Takeover? = survey.home.takeover
+    let isLossless: Bool = takeover?.losslessIn != nil && takeover?.isAfterRestart != true
     namespace.mayHaveLostMessages =
-      survey.home.region == nil || takeover?.regions.contains(region.name) == true && takeover?.losslessIn == nil
+      survey.home.region == nil || takeover?.regions.contains(region.name) == true && !isLossless
     // Only a closed region remembers its refills. An open one may have got its namespaces without their history.
     if isClosed, closure.refilled.contains("\(namespace.name)"), own.hasNamespace, own.order?.region != region.name {
       let state: FailoverState = try await region.get(AdminPath.failover(namespace.name))

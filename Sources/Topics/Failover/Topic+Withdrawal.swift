@@ -10,9 +10,12 @@ extension Topic {
   package var isSavingWithdrawal: Bool { fence?.isSavingWithdrawal == true }
 
   /// Withdraws the late messages if that is due. Returns whether the stream to `region` should wait for the decision.
-  /// - Parameter promised: the election term that the region has reported on that stream.
+  /// - Parameters:
+  ///   - promised: the election term that the region has reported on that stream.
+  ///   - backlogSeconds: the age of the oldest message that a region lacks; nil if it is unknown.
   package func reviewLateMessages(
-    for region: String, promised: Int64?, destination: (String) -> WithdrawalRule.Destination
+    for region: String, promised: Int64?, destination: (String) -> WithdrawalRule.Destination,
+    backlogSeconds: (String) -> Double?
   ) -> Bool {
     guard let fence, let quorum, let unsettled = quorum.unsettled else { return false }
     guard fence.home.region != localCluster else {
@@ -31,7 +34,9 @@ extension Topic {
     case .wait: return true
     case .withdraw(let start):
       guard start < writer.position, state != .closed else { return false }
-      guard let wasRestored = wasWinnerRestored(fence) else { return true }
+      // Only the winner's watermark says which messages got no receipt, and a restore to the last seconds looks like a restart.
+      let age: Double? = unsettled.isExact ? nil : fence.home.region.flatMap(backlogSeconds) ?? .infinity
+      guard let wasRestored = wasWinnerRestored(fence, orRestartedWithin: age) else { return true }
       guard !wasRestored else { return false }
       withdraw(after: start, fence)
       quorum.forgetUnsettled(through: writer.position)
@@ -40,14 +45,15 @@ extension Topic {
   }
 
   /// Its watermark would then be below messages that got a receipt. Nil until it has answered.
-  private func wasWinnerRestored(_ fence: TopicFence) -> Bool? {
+  private func wasWinnerRestored(_ fence: TopicFence, orRestartedWithin seconds: Double?) -> Bool? {
     let home: NamespaceHome = fence.home
     guard let inquiry = restoreInquiry, let winner = home.region else { return false }
     if let check = fence.winnerCheck, check.epoch == home.epoch { return check.wasRestored }
     fence.winnerCheck = (home.epoch, nil)
     Task(on: eventLoop) {
       // After a failure, the next review asks again.
-      let answer: Bool? = try? await inquiry.wasRestored(winner, in: name.namespace, sinceMs: home.sinceMs)
+      let answer: Bool? = try? await inquiry.wasRestored(
+        winner, in: name.namespace, sinceMs: home.sinceMs, orRestartedWithin: seconds)
       fence.winnerCheck = answer.map { (home.epoch, $0) }
     }
     return nil

@@ -5,7 +5,9 @@ package protocol RestoreInquiry: Sendable {
   /// Whether the other region has gone back in time, and its copy of the namespace is not repaired yet.
   func isRestored(_ region: String, in namespace: NamespaceName) async throws -> Bool
   /// Whether it has gone back in time since then by its own clock, even if that is repaired.
-  func wasRestored(_ region: String, in namespace: NamespaceName, sinceMs: Int64) async throws -> Bool
+  /// - Parameter seconds: a restart within that time counts too. Nil if none does.
+  func wasRestored(_ region: String, in namespace: NamespaceName, sinceMs: Int64, orRestartedWithin seconds: Double?)
+    async throws -> Bool
   /// The other region has an entry of this one that the log lacks. After a restore, that must be on record before the next
   /// entry moves the watermark past it.
   func noteUnknown(_ entry: Shortfall.Entry, of topic: TopicName, _ sign: SignOfLoss, heldBy region: String)

@@ -14,7 +14,8 @@ private func at(_ entry: Int64) -> Position { Position(ledgerID: 7, entryID: ent
 
 /// The record with which `eu`, in its incarnation 5, takes over from `us`.
 private func elected(
-  _ cause: ElectionCause = .silence, isCollected: Bool? = true, holds: Bool = false, abandoned: Int64 = 0
+  _ cause: ElectionCause = .silence, isCollected: Bool? = true, holds: Bool = false, abandoned: Int64 = 0,
+  heard: Set<String> = ["us"]
 ) -> NamespaceHome {
   let address = BrokerAddress(serviceURL: "pulsar://eu:1", serviceURLTLS: "", webServiceURL: "", webServiceURLTLS: "")
   let old: NamespaceHome = NamespaceHome().activating("us", at: address, nowMs: 1)
@@ -23,7 +24,7 @@ private func elected(
   mandate.takeover = .init(from: "us", abandoned: abandoned, cause: cause)
   var decision = FailoverDecision(old.activating("eu", at: address, lost: ["us"], holds: holds, nowMs: 2), basedOn: old)
   decision.isCollected = isCollected
-  return decision.activation(under: mandate, incarnation: 5)
+  return decision.activation(under: mandate, incarnation: 5, heard: heard)
 }
 
 private func verdict(_ change: (inout WithdrawalRule) -> Void) -> WithdrawalRule.Verdict {

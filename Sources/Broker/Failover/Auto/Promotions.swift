@@ -111,7 +111,9 @@ final class Promotions: Sendable {
       silent: broker.elector.view?.silentVoters ?? [])
     guard Self.mandate(of: namespace, in: term, broker) != nil else { return }
     let home: NamespaceHome = try await broker.failover.storeForVoters(
-      decision.activation(under: mandate, incarnation: broker.context.configuration.incarnation),
+      decision.activation(
+        under: mandate, incarnation: broker.context.configuration.incarnation,
+        heard: broker.elector.view?.heardVoters ?? []),
       of: namespace, basedOn: decision.basedOn, entry: decision.isCollected == true ? .collected : nil)
     guard home >= decision.home, home.region == mandate.holder else {
       throw BrokerError.notReady("the failover record has changed meanwhile")

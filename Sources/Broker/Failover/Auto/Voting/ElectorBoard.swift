@@ -10,6 +10,8 @@ package struct ElectorView: Sendable {
   package var leases: LeaseTable
   /// The other voters that do not answer.
   package var silentVoters: Set<String>
+  /// Those that have answered since the elector started.
+  var heardVoters: Set<String> = []
 }
 
 /// Where a broker's successive electors publish their leases, tasks and decisions. Thread-safe.

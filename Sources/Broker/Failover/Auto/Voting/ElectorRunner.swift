@@ -65,7 +65,9 @@ final class ElectorRunner: @unchecked Sendable {
     let now: BootTime = .now()
     guard isCurrent() else { return }
     let actions: [ElectionAction<NamespaceHome>] = elector.handle(event, at: now)
-    parts.board.show(ElectorView(leases: elector.leases, silentVoters: elector.silentVoters), while: leads)
+    parts.board.show(
+      ElectorView(leases: elector.leases, silentVoters: elector.silentVoters, heardVoters: elector.heardVoters),
+      while: leads)
     for action in actions { perform(action) }
   }
 
