@@ -193,6 +193,105 @@ def test_the_offloaded_copy_restores_the_end_of_a_ledger_that_was_open(tmp_path,
         assert consume(region, topic, b"c0") == expected
 
 
+@contextlib.contextmanager
+def missing_object(directory, ledger):
+    (path,) = (directory / "store").rglob(f"{ledger}-*.ledger")
+    aside = path.rename(directory / "aside")
+    yield
+    aside.rename(path)
+
+
+def delete_the_end_of_an_open_ledger(region, topic):
+    """Like the next three, returns the payloads, the ledger that only tiered storage has, and what the bookies lack."""
+    published = publish(region, topic, "a", 2)
+    back_up(region, is_open=True)
+    ledger = ledgers_of(region, topic)[0]
+    collect_elsewhere = fragment(region, ledger, 0, 1)
+    published += publish(region, topic, "b", 1)
+    offload(region, topic)
+    collect_elsewhere()
+    return published, ledger, published[1:2]
+
+
+def delete_an_open_ledger(region, topic):
+    published = publish(region, topic, "a", 12)
+    back_up(region, is_open=True)
+    published += publish(region, topic, "b", 1)
+    ledger = ledgers_of(region, topic)[1]
+    collect_everywhere = fragment(region, ledger)
+    offload(region, topic)
+    collect_everywhere()
+    return published, ledger, published[10:12]
+
+
+def delete_the_end_of_an_orphan(region, topic):
+    back_up(region)
+    published = publish(region, topic, "a", 3)
+    ledger = ledgers_of(region, topic)[0]
+    collect_elsewhere = fragment(region, ledger, 1)
+    cli(region, "topics", "unload", topic)
+    published += publish(region, topic, "b", 1)
+    offload(region, topic)
+    collect_elsewhere()
+    return published, ledger, published[2:3]
+
+
+def delete_an_orphan_between_others(region, topic):
+    back_up(region)
+    published = publish(region, topic, "a", 22)
+    ledger = ledgers_of(region, topic)[1]
+    collect_everywhere = fragment(region, ledger)
+    offload(region, topic)
+    collect_everywhere()
+    return published, ledger, published[10:20]
+
+
+@pytest.mark.parametrize("remedy", ["store", "consent"])
+@pytest.mark.parametrize(
+    "delete",
+    [
+        delete_the_end_of_an_open_ledger,
+        delete_an_open_ledger,
+        delete_the_end_of_an_orphan,
+        delete_an_orphan_between_others,
+    ],
+)
+def test_adoption_counts_the_messages_that_only_a_missing_object_has(tmp_path, delete, remedy):
+    with tiered_topic(tmp_path) as (region, topic):
+        expected, ledger, missing = delete(region, topic)
+        gap = "1 message is missing" if len(missing) == 1 else f"{len(missing)} messages are missing"
+        restore(region)
+
+        with missing_object(tmp_path, ledger):
+            assert gap in cli(region, "ledgers", "adopt", topic, code=1)
+            assert gap in cli(region, "ledgers", "adopt", topic, "--dry-run", code=1)
+            if remedy == "consent":
+                assert gap in cli(region, "ledgers", "adopt", topic, "--allow-loss")
+                assert consume(region, topic, expected[-1]) == [one for one in expected if one not in missing]
+                return
+        assert json.loads(cli(region, "ledgers", "adopt", topic, "--json"))["warnings"] == []
+        assert consume(region, topic, expected[-1]) == expected
+
+
+@pytest.mark.parametrize("backup", ["before", "after"])
+def test_the_indices_that_a_late_adoption_skips_are_not_missing_messages(tmp_path, backup):
+    with tiered_topic(tmp_path) as (region, topic):
+        expected = publish(region, topic, "a", 2)
+        back_up(region)
+        shutil.copytree(region.directory / "older", tmp_path / "first")
+        expected += publish(region, topic, "b", 3)
+        restore(region)
+        expected += publish(region, topic, "c", 2)
+        cli(region, "ledgers", "adopt", topic)
+        back_up(region) if backup == "after" else (tmp_path / "first").rename(region.directory / "older")
+        expected += publish(region, topic, "d", 1)
+        restore(region)
+
+        outcome = json.loads(cli(region, "ledgers", "adopt", topic, "--subscription=again", "--json"))
+        assert outcome["warnings"] == []
+        assert consume(region, topic, b"d0") == expected
+
+
 @pytest.mark.parametrize("newer", [0, 1])
 def test_adoption_warns_of_readers_that_have_passed_the_ledgers(tmp_path, newer):
     with tiered_topic(tmp_path) as (region, topic):

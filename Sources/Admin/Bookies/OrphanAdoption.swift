@@ -105,9 +105,7 @@ struct OrphanAdoption: Sendable {
       losses.append("Ledger \(report.ledgerId) is only in tiered storage, and cannot be attached: \(reason)")
     }
     guard allowsLoss || losses.isEmpty else {
-      let more: String = losses.count > 10 ? " (and \(losses.count - 10) more)" : ""
-      throw AdminFailure(
-        409, losses.prefix(10).joined(separator: ". ") + "\(more). Add --allow-loss to continue without those messages")
+      throw AdminFailure(409, "\(Self.summary(of: losses)). Add --allow-loss to continue without those messages")
     }
     let survey: AdoptionSurvey = try await AdoptionSurvey(
       of: source, adopting: chosen, among: all, operations, archive: search.archive, isDonor: source != topic)
@@ -132,9 +130,18 @@ struct OrphanAdoption: Sendable {
       }
       parts.append(part)
     }
+    // A list of ledgers may omit some on purpose.
+    let gaps: AdoptionGaps = try await AdoptionGaps(before: ids == nil ? parts : [], of: source, repair, repeats)
     let listed: [LedgerID] = try await repeats.listedLedgers()
     parts = try await repeats.withoutRepetition(parts, in: listed)
     try await repeats.requireOneCopy(parts, in: listed.filter { source == topic && !repair.dropped.contains($0) })
+    guard allowsLoss || gaps.refusals.isEmpty else {
+      throw AdminFailure(
+        409,
+        "\(Self.summary(of: gaps.refusals)). If the messages were offloaded, make the tiered storage available and set "
+          + "its offload policies again. If they were trimmed or are lost, add --allow-loss to continue without them")
+    }
+    losses += gaps.refusals + gaps.warnings
     guard !parts.isEmpty || chosen.isEmpty || !repair.isEmpty else {
       throw AdminFailure(
         404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
@@ -169,6 +176,10 @@ struct OrphanAdoption: Sendable {
       incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description),
       droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID),
       warnings: losses + unnamed + repair.warnings + reuse.refusals + reuse.warnings + survey.warnings + order)
+  }
+
+  private static func summary(of losses: [String]) -> String {
+    losses.prefix(10).joined(separator: ". ") + (losses.count > 10 ? " (and \(losses.count - 10) more)" : "")
   }
 
   /// Only its first entry names a ledger's topic.

@@ -283,11 +283,35 @@ struct OrphanRoutesTests {
   func afterNewerMessages() async throws {
     try await BookieAdminFixture.run(bookies: 3) { api in
       try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
-      for (index, warns) in [(Int64(5), false), (0, true), (9, false)] {
+      for (index, warns) in [(Int64(5), false), (0, true), (1, false)] {
         _ = try await Self.lost([Self.entry(index, names: Self.topic)], api)
         let done = try await api.call("PUT", "/api/v1/ledger/adopt?topic=\(Self.topic)&subscription=s\(index)")
         #expect(done.status == 200 && done.text.contains("after newer ones") == warns)
       }
+    }
+  }
+
+  @Test("need consent if messages are missing between them, unless they are listed", arguments: [false, true])
+  func missingMessages(areListed: Bool) async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      var ids: [LedgerID] = []
+      // The second ledger repeats two entries of the first.
+      for indices: Range<Int64> in [5..<9, 7..<10, 12..<13] {
+        ids.append(try await Self.lost(indices.map { try Self.entry($0, names: Self.topic) }, api))
+      }
+      let adopt: String = "/api/v1/ledger/adopt?topic=\(Self.topic)"
+      let gap: String = "2 messages are missing between ledgers \(ids[1]) and \(ids[2])"
+      for query in ["", "&dry_run=true", "-saved&of=\(Self.topic)"] {
+        let refused = try await api.call("PUT", adopt + query)
+        #expect(refused.status == 409 && refused.text.contains(gap))
+      }
+      #expect(try await api.metadata.keys(prefix: "/topics/").isEmpty)
+      let done =
+        areListed
+        ? try await api.call("PUT", adopt, "{\"ledgers\":\(ids)}")
+        : try await api.call("PUT", adopt + "&allow_loss=true")
+      #expect(done.status == 200 && done.text.contains(gap) != areListed)
     }
   }
 
