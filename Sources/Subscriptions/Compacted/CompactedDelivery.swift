@@ -8,6 +8,8 @@ final class CompactedDelivery {
   let reader: CompactedReader
   /// Whether the subscription's active consumer reads compacted.
   var isActive: Bool = false
+  /// Nothing is delivered until the cursor has saved the consumer's ``TableRun``.
+  var isSavingRun: Bool = false
   private let cursor: TopicCursor
   private var unacknowledged: UnacknowledgedEntries = UnacknowledgedEntries()
 

@@ -49,10 +49,12 @@ extension Subscription {
       if facts.isMarker || messages == 0 {
         if !facts.isMarker || replica?.pass(entry) != false { _ = cursor.acknowledge(entry.position) }
       } else if !compacted.isAcknowledged(entry.position), filter?.contains(facts.keyHash) != false {
-        guard case .deliver = single.offer(messages: messages) else { break }
-        if let origin {
-          replica?.sendsToTable(origin, isFirst: consumer.outgoing.isEmpty && consumer.firstSentMs == nil)
+        guard single.demand > 0, !compacted.isSavingRun else { break }
+        if let origin, replica?.sendsToTable(origin, to: consumer.key) == false {
+          saveRun()
+          break
         }
+        guard case .deliver = single.offer(messages: messages) else { break }
         if consumer.outgoing.isEmpty { touched.append(consumer) }
         readAhead.delivered(messages: messages)
         if facts.isChunk { watch(chunk: entry, facts) }
@@ -69,6 +71,26 @@ extension Subscription {
     budget -= taken
     // If these entries were acknowledged earlier, no acknowledgement follows that would pass them.
     if taken > 0, !cursor.inView.isEmpty { settleCompacted() }
+  }
+
+  /// Holds delivery until the cursor is saved. Otherwise a crash would lose the only record that old values were repeated here.
+  private func saveRun(retryIn delay: TimeAmount = .milliseconds(100)) {
+    compacted?.isSavingRun = true
+    Task(on: eventLoop) { [self] in
+      do {
+        try await cursor.flush()
+        compacted?.isSavingRun = false
+        dispatch()
+      } catch {
+        guard !isClosed else { return }
+        logger.warning(
+          "failed to save cursor before delivering to a readCompacted consumer; retrying in \(delay)",
+          metadata: ["topic": "\(topic)", "subscription": "\(name)", "error": "\(error)"])
+        eventLoop.scheduleTask(in: delay) { [weak self] () -> Void in
+          self?.saveRun(retryIn: min(delay * 2, .seconds(5)))
+        }
+      }
+    }
   }
 
   /// Hides the removed messages of a batch from a consumer of the log. Returns whether any message is left to deliver.

@@ -5,6 +5,7 @@ import TopicLog
 ///
 /// A consumer that moves ahead of its acknowledgements goes back in the topic. Its table is right again only when it has repeated
 /// everything that earlier runs had acknowledged. Each region judges its own last run, because only it has the log that the run read.
+/// It reports what it has found, so that the finding outlasts the region.
 struct TableHistory: Hashable, Sendable {
   /// Whether the consumer continued after messages that it had to repeat. Only a new generation clears it.
   var hasSkipped: Bool = false
@@ -23,20 +24,26 @@ struct TableHistory: Hashable, Sendable {
   private var sent: OriginVector = [:]
   /// Whether it came here without a planned failover, and so perhaps without some of its acknowledgements.
   private var isUnplanned: Bool = false
-  /// How far another region's clock was ahead of this one's at most, in the reports since that run began.
-  private var aheadMs: Int64 = 0
   /// The oldest first.
   private var others: TableRuns = TableRuns()
 
   init() {}
 
-  var reported: TableRuns { TableRuns(all: others.all + (own.map { [$0] } ?? []), dropped: others.dropped) }
+  var reported: TableRuns {
+    TableRuns(all: others.all + (own.map { [$0] } ?? []), dropped: others.dropped, hasSkipped: hasSkipped)
+  }
 
-  func reported(nowMs: Int64) -> TableRuns {
+  /// - Parameter mustRepeat: whether this region has messages that the run has yet to repeat. ``target`` alone does not show that,
+  ///   because it can include messages that this region never gets.
+  func reported(nowMs: Int64, mustRepeat: Bool) -> TableRuns {
     var runs: TableRuns = reported
     if !runs.all.isEmpty { runs.clockMs = nowMs }
+    if own != nil { runs.all[runs.all.count - 1].target = mustRepeat ? target ?? [:] : [:] }
     return runs
   }
+
+  /// Whether the consumer may have kept old values.
+  var isStale: Bool { hasSkipped || isOvertaken || others.all.contains(where: wasAbandoned) }
 
   /// No run has acknowledged anything beyond this.
   var end: OriginVector { reported.all.reduce(into: others.dropped) { $0.raise(to: $1.end) } }
@@ -47,13 +54,12 @@ struct TableHistory: Hashable, Sendable {
   /// began. Nil if it has come that far.
   var target: OriginVector? {
     guard let own, hasGoneBack(own) else { return nil }
-    let target: OriginVector = others.all.filter { $0.follows(own, aheadMs: aheadMs) }
-      .reduce(reached(before: own)) { $0.lowered(to: $1.start.merging($1.holesThrough, uniquingKeysWith: max)) }
+    let target: OriginVector = others.all.filter { $0.follows(own) }.reduce(reached(before: own)) { $1.skipped(of: $0) }
     return target.exceeds(own.through) ? target : nil
   }
 
   /// Whether this region has the last run of all, so that the consumer can still continue here.
-  var hasLastRun: Bool { own.map { own in !others.all.contains { $0.follows(own, aheadMs: aheadMs) } } ?? false }
+  var hasLastRun: Bool { own.map { own in !others.all.contains { $0.follows(own) } } ?? false }
 
   /// Whether a consumer in another region has run, or its acknowledgements have arrived, since this region's last run.
   func hasBeenElsewhere(than region: String) -> Bool {
@@ -70,8 +76,9 @@ struct TableHistory: Hashable, Sendable {
   mutating func begin(in region: String, after start: OriginVector, hasHoles: Bool, isHandedOver: Bool, nowMs: Int64) {
     if !hasLastRun { (since, sent, isUnplanned) = (start, [:], false) }
     if !isHandedOver { isUnplanned = true }
+    // No other region can report more about this one's last run, and the new run would hide it.
+    if reported.all.contains(where: { $0.region == region && wasAbandoned($0) }) { hasSkipped = true }
     retire()
-    aheadMs = 0
     let time: Int64 = timeAfterOthers(nowMs)
     (own, isFollowing) = (TableRun(region: region, beganMs: time, lastMs: time, start: start, through: start), true)
     if hasHoles, !isHandedOver {
@@ -95,8 +102,10 @@ struct TableHistory: Hashable, Sendable {
 
   mutating func acknowledged(nowMs: Int64) {
     guard isFollowing, var run: TableRun = own else { return }
-    run.lastMs = max(run.lastMs, timeAfterOthers(nowMs))
-    for other in others.all where other.region != run.region { run.seenMs = max(run.seenMs, other.beganMs) }
+    run.advance(toMs: timeAfterOthers(nowMs), nowMs: nowMs)
+    for other in others.all where other.region != run.region && !run.knew(other) {
+      run.seenMs[other.region] = other.beganMs
+    }
     own = run
   }
 
@@ -108,18 +117,25 @@ struct TableHistory: Hashable, Sendable {
 
   /// The cursor has acknowledged everything up to a vector.
   mutating func translated(through vector: OriginVector) {
-    if isFollowing { own?.through.raise(to: vector) }
+    if isFollowing { own?.advance(through: vector) }
     owed.remove(through: vector)
+  }
+
+  /// This region's clock was set forward, or back if negative.
+  mutating func clockStepped(byMs stepMs: Int64) {
+    own?.shift(byMs: -stepMs)
+    for index in others.all.indices { others.all[index].shift(byMs: -stepMs) }
   }
 
   // MARK: Other regions
 
   /// - Parameter acknowledged: how far the cursor has come, also without the consumer.
   mutating func merge(_ runs: TableRuns, in region: String, acknowledged: OriginVector, nowMs: Int64) {
+    if runs.hasSkipped { hasSkipped = true }
     guard !runs.all.isEmpty else { return }
-    aheadMs = max(aheadMs, runs.clockMs - nowMs)
     others.dropped.raise(to: runs.dropped)
-    for run in runs.all {
+    for var run in runs.all {
+      run.shift(byMs: runs.clockMs - nowMs)
       if run.region == region, hasLostAcknowledgements(of: run) { others.dropped.raise(to: run.reach) }
       if own?.isSame(as: run) == true {
         own?.merge(run)
@@ -156,10 +172,20 @@ struct TableHistory: Hashable, Sendable {
     retire()
   }
 
+  /// Whether a region's last run still had to repeat messages when it was last reported, and every later run began after one of
+  /// them. If that region returns, it can still report that the run had caught up.
+  private func wasAbandoned(_ run: TableRun) -> Bool {
+    guard run.target.exceeds(run.through) else { return false }
+    let all: [TableRun] = reported.all
+    guard !all.contains(where: { $0.region == run.region && run.precedes($0) }) else { return false }
+    let later: [TableRun] = all.filter { $0.follows(run) }
+    return !later.isEmpty && later.reduce(run.target) { $1.skipped(of: $0) }.exceeds(run.through)
+  }
+
   // MARK: Order
 
   private func reached(before run: TableRun) -> OriginVector {
-    others.all.filter { !$0.follows(run, aheadMs: aheadMs) }.reduce(into: others.dropped) { $0.raise(to: end(of: $1)) }
+    others.all.filter { !$0.follows(run) }.reduce(into: others.dropped) { $0.raise(to: end(of: $1)) }
   }
 
   /// How far a run may have acknowledged messages without this region's knowledge.
@@ -171,7 +197,7 @@ struct TableHistory: Hashable, Sendable {
   private func hasGoneBack(_ run: TableRun) -> Bool {
     reached(before: run).lowered(to: sent).exceeds(run.start)
       || others.all.contains {
-        $0.region != run.region && !$0.follows(run, aheadMs: aheadMs) && end(of: $0).lowered(to: sent).exceeds(since)
+        $0.region != run.region && !$0.follows(run) && end(of: $0).lowered(to: sent).exceeds(since)
       }
   }
 
@@ -193,6 +219,7 @@ struct TableHistory: Hashable, Sendable {
       let runs: [TableRun] = others.all
       let isLast: [Bool] = runs.indices.map { at in !runs[(at + 1)...].contains { $0.region == runs[at].region } }
       let index: Int? = runs.indices.first { !isLast[$0] && ($0 == 0 || !isLast[$0 - 1]) }
+      if wasAbandoned(runs[index ?? 0]) { hasSkipped = true }
       let run: TableRun = others.all.remove(at: index ?? 0)
       others.dropped.raise(to: run.through)
     }
@@ -208,7 +235,6 @@ extension TableHistory {
     (coded.isFollowing, coded.skipped) = (isFollowing, hasSkipped)
     (coded.since, coded.sent) = (MessageSet(through: since).coded, MessageSet(through: sent).coded)
     (coded.isUnplanned, coded.isOvertaken, coded.awaitsReach) = (isUnplanned, isOvertaken, awaitsReach)
-    coded.aheadMs = aheadMs
     if let own { coded.own = own.coded }
     return coded
   }
@@ -218,7 +244,6 @@ extension TableHistory {
     (owed, isFollowing, hasSkipped) = (try MessageSet(coded.owed), coded.isFollowing, coded.skipped)
     (since, sent) = (try MessageSet(coded.since).ends, try MessageSet(coded.sent).ends)
     (isUnplanned, isOvertaken, awaitsReach) = (coded.isUnplanned, coded.isOvertaken, coded.awaitsReach)
-    aheadMs = max(0, coded.aheadMs)
     if coded.hasOwn { own = try TableRun(coded.own) }
   }
 }

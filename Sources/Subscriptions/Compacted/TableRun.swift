@@ -1,4 +1,5 @@
 import Access
+import EventLoops
 import TopicLog
 
 /// What one `readCompacted` consumer did on one connection: it began after `start`, and acknowledged in order up to `through`.
@@ -14,8 +15,12 @@ struct TableRun: Hashable, Sendable {
   var reach: OriginVector = [:]
   /// It began with such acknowledgements of other runs, which no planned failover had checked, and may have skipped up to here.
   var holesThrough: OriginVector = [:]
-  /// When the newest run of another region began that its region knew at `lastMs`.
-  var seenMs: Int64 = 0
+  /// For each other region, when the newest run began that this one's region knew at `lastMs`.
+  var seenMs: [String: Int64] = [:]
+  /// How far `lastMs` is ahead of the clock of the region that has this value. Negative if it is behind.
+  var aheadMs: Int64 = 0
+  /// Its region has reported that it must still repeat messages after `through`, up to here. Empty otherwise.
+  var target: OriginVector = [:]
 
   /// It has acknowledged nothing beyond this.
   var end: OriginVector { through.merging(reach, uniquingKeysWith: max) }
@@ -27,15 +32,48 @@ struct TableRun: Hashable, Sendable {
   }
 
   /// Whether it came after another run, and was not over before that began, although its clock may be ahead.
-  func follows(_ other: TableRun, aheadMs: Int64) -> Bool {
-    other.precedes(self) && (seenMs >= other.beganMs || lastMs - aheadMs >= other.beganMs)
+  /// The clocks decide only if neither region knew the other's run.
+  func follows(_ other: TableRun) -> Bool {
+    guard other.precedes(self) else { return false }
+    if knew(other) { return true }
+    let beganAtLatestMs: Int64 = other.beganMs - min(0, other.aheadMs)
+    return !other.knew(self) && lastMs - aheadMs >= beganAtLatestMs
   }
 
-  /// Every field only grows, so a region that has lost its last changes gets them back from the others.
+  func knew(_ other: TableRun) -> Bool { (seenMs[other.region] ?? -1) >= other.beganMs }
+
+  /// The part of `target` that the consumer has skipped if it began this run afterwards.
+  func skipped(of target: OriginVector) -> OriginVector {
+    target.lowered(to: start.merging(holesThrough, uniquingKeysWith: max))
+  }
+
+  mutating func advance(toMs time: Int64, nowMs: Int64) {
+    lastMs = max(lastMs, time)
+    aheadMs = lastMs - nowMs
+  }
+
+  mutating func advance(through vector: OriginVector) {
+    if vector.exceeds(through) { target = [:] }
+    through.raise(to: vector)
+  }
+
+  /// Relates the run to a clock that is `differenceMs` behind the previous one.
+  mutating func shift(byMs differenceMs: Int64) {
+    let limit: Int64 = SubscriptionGeneration.validTimes.upperBound
+    aheadMs = min(max(-limit, aheadMs + differenceMs), limit)
+  }
+
+  /// Takes what is newer, so a region that has lost its last changes gets them back from the others.
   mutating func merge(_ other: TableRun) {
-    (lastMs, seenMs) = (max(lastMs, other.lastMs), max(seenMs, other.seenMs))
+    // A report's time in transit makes its sender's clock seem behind, so the highest estimate is the best.
+    if (other.lastMs, other.aheadMs) > (lastMs, aheadMs) { aheadMs = other.aheadMs }
+    advance(through: other.through)
+    if through == other.through { target.raise(to: other.target) }
+    lastMs = max(lastMs, other.lastMs)
+    for (region, time) in other.seenMs where seenMs[region] != nil || seenMs.count < MessageSet.maximumOrigins {
+      seenMs[region] = max(time, seenMs[region] ?? 0)
+    }
     start.raise(to: other.start)
-    through.raise(to: other.through)
     reach.raise(to: other.reach)
   }
 }
@@ -50,6 +88,22 @@ struct TableRuns: Hashable, Sendable {
   var dropped: OriginVector = [:]
   /// When the report was made, by its sender's clock.
   var clockMs: Int64 = 0
+  /// The sender's ``TableHistory/hasSkipped``, which must outlast the region that found it.
+  var hasSkipped: Bool = false
+}
+
+/// Notices when the wall clock is set, by comparing it with the monotonic one.
+struct ClockSteps: Sendable {
+  private var offsetMs: Int64?
+
+  /// Returns how far the wall clock was set forward, or back if negative, since the last step that this returned.
+  mutating func take(wallMs: Int64, now: NIODeadline) -> Int64 {
+    let current: Int64 = wallMs - Int64(now.uptimeNanoseconds / 1_000_000)
+    let stepMs: Int64 = current - (offsetMs ?? current)
+    guard offsetMs == nil || abs(stepMs) >= WallClock.toleratedSkewMs else { return 0 }
+    offsetMs = current
+    return stepMs
+  }
 }
 
 extension TableRun {
@@ -58,18 +112,30 @@ extension TableRun {
     (coded.region, coded.beganMs, coded.lastMs) = (region, beganMs, lastMs)
     (coded.start, coded.through) = (MessageSet(through: start).coded, MessageSet(through: through).coded)
     (coded.reach, coded.holesThrough) = (MessageSet(through: reach).coded, MessageSet(through: holesThrough).coded)
-    coded.seenMs = seenMs
+    coded.aheadMs = aheadMs
+    for region in seenMs.keys.sorted() {
+      var seen = CodedTableRuns.Seen()
+      (seen.region, seen.beganMs) = (region, seenMs[region] ?? 0)
+      coded.seen.append(seen)
+    }
+    if !target.isEmpty { coded.target = MessageSet(through: target).coded }
     return coded
   }
 
   init(_ coded: CodedTableRuns.Run) throws(InvalidReport) {
-    guard [coded.beganMs, coded.lastMs, coded.seenMs].allSatisfy(SubscriptionGeneration.validTimes.contains) else {
+    let times: [Int64] = [coded.beganMs, coded.lastMs] + coded.seen.map(\.beganMs)
+    guard times.allSatisfy(SubscriptionGeneration.validTimes.contains) else {
       throw InvalidReport("a time is out of range")
     }
     (region, beganMs, lastMs) = (try InvalidReport.checked(region: coded.region), coded.beganMs, coded.lastMs)
     (start, through) = (try MessageSet(coded.start).ends, try MessageSet(coded.through).ends)
     (reach, holesThrough) = (try MessageSet(coded.reach).ends, try MessageSet(coded.holesThrough).ends)
-    seenMs = coded.seenMs
+    target = try MessageSet(coded.target).ends
+    for seen in coded.seen.prefix(MessageSet.maximumOrigins) {
+      let name: String = try InvalidReport.checked(region: seen.region)
+      seenMs[name] = seen.beganMs
+    }
+    shift(byMs: coded.aheadMs)
   }
 }
 
@@ -77,7 +143,7 @@ extension TableRuns {
   var coded: CodedTableRuns {
     var coded = CodedTableRuns()
     (coded.runs, coded.dropped) = (all.map(\.coded), MessageSet(through: dropped).coded)
-    coded.clockMs = clockMs
+    (coded.clockMs, coded.skipped) = (clockMs, hasSkipped)
     return coded
   }
 
@@ -87,5 +153,6 @@ extension TableRuns {
     }
     (all, dropped) = (try coded.runs.map(TableRun.init), try MessageSet(coded.dropped).ends)
     clockMs = min(max(0, coded.clockMs), SubscriptionGeneration.validTimes.upperBound)
+    hasSkipped = coded.skipped
   }
 }

@@ -171,6 +171,7 @@ struct CodedTableRuns: Message {
   var hasDropped: Bool { _dropped != nil }
   mutating func clearDropped() { _dropped = nil }
   var clockMs: Int64 = 0
+  var skipped: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _dropped: Boxed<CodedMessages>?
@@ -181,6 +182,7 @@ struct CodedTableRuns: Message {
       case 10: try reader.message(&self.runs)
       case 18: try reader.message(&_dropped)
       case 24: self.clockMs = try reader.int64()
+      case 32: self.skipped = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -189,9 +191,34 @@ struct CodedTableRuns: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.skipped { writer.bool(32, self.skipped) }
     if self.clockMs != 0 { writer.int64(24, self.clockMs) }
     writer.message(18, _dropped)
     for value in self.runs.reversed() { writer.message(10, value) }
+  }
+
+  struct Seen: Message {
+    var region: String = ""
+    var beganMs: Int64 = 0
+    var unknownFields = UnknownFields()
+    init() {}
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: self.region = try reader.string("Seen.region")
+        case 16: self.beganMs = try reader.int64()
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if self.beganMs != 0 { writer.int64(16, self.beganMs) }
+      if !self.region.isEmpty { writer.string(10, self.region) }
+    }
   }
 
   struct Run: Message {
@@ -210,13 +237,18 @@ struct CodedTableRuns: Message {
     var holesThrough: CodedMessages { get { _holesThrough?.value ?? CodedMessages() } set { _holesThrough = Boxed(newValue) } }
     var hasHolesThrough: Bool { _holesThrough != nil }
     mutating func clearHolesThrough() { _holesThrough = nil }
-    var seenMs: Int64 = 0
+    var aheadMs: Int64 = 0
+    var target: CodedMessages { get { _target?.value ?? CodedMessages() } set { _target = Boxed(newValue) } }
+    var hasTarget: Bool { _target != nil }
+    mutating func clearTarget() { _target = nil }
+    var seen: [CodedTableRuns.Seen] = []
     var unknownFields = UnknownFields()
     init() {}
     private var _start: Boxed<CodedMessages>?
     private var _through: Boxed<CodedMessages>?
     private var _reach: Boxed<CodedMessages>?
     private var _holesThrough: Boxed<CodedMessages>?
+    private var _target: Boxed<CodedMessages>?
 
     mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
       while let tag = try reader.tag() {
@@ -228,7 +260,9 @@ struct CodedTableRuns: Message {
         case 42: try reader.message(&_through)
         case 50: try reader.message(&_reach)
         case 58: try reader.message(&_holesThrough)
-        case 64: self.seenMs = try reader.int64()
+        case 72: self.aheadMs = try reader.int64()
+        case 82: try reader.message(&_target)
+        case 90: try reader.message(&self.seen)
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -237,7 +271,9 @@ struct CodedTableRuns: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
-      if self.seenMs != 0 { writer.int64(64, self.seenMs) }
+      for value in self.seen.reversed() { writer.message(90, value) }
+      writer.message(82, _target)
+      if self.aheadMs != 0 { writer.int64(72, self.aheadMs) }
       writer.message(58, _holesThrough)
       writer.message(50, _reach)
       writer.message(42, _through)
@@ -271,7 +307,6 @@ struct CodedTableHistory: Message {
   var isUnplanned: Bool = false
   var isOvertaken: Bool = false
   var awaitsReach: Bool = false
-  var aheadMs: Int64 = 0
   var unknownFields = UnknownFields()
   init() {}
   private var _others: Boxed<CodedTableRuns>?
@@ -293,7 +328,6 @@ struct CodedTableHistory: Message {
       case 64: self.isUnplanned = try reader.bool()
       case 72: self.isOvertaken = try reader.bool()
       case 80: self.awaitsReach = try reader.bool()
-      case 88: self.aheadMs = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -302,7 +336,6 @@ struct CodedTableHistory: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
-    if self.aheadMs != 0 { writer.int64(88, self.aheadMs) }
     if self.awaitsReach { writer.bool(80, self.awaitsReach) }
     if self.isOvertaken { writer.bool(72, self.isOvertaken) }
     if self.isUnplanned { writer.bool(64, self.isUnplanned) }

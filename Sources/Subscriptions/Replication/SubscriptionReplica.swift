@@ -35,6 +35,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private var runStart: Position?
   /// The last entry that a table has acknowledged, wholly or in part, until it is translated.
   private var tableReach: Position?
+  /// The consumer that began the last run, and the origins of the entries that it was sent.
+  private var sending: (consumer: ConsumerKey?, origins: [OriginKey]) = (nil, [])
+  private var clockSteps: ClockSteps = ClockSteps()
   /// Whether the last table attached after a planned failover.
   private var isTableHandedOver: Bool = false
   /// They must repeat their acknowledgements once the table has left.
@@ -58,6 +61,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
         metadata: ["topic": "\(subscription.topic)", "subscription": "\(subscription.name)", "reason": "\(error)"])
     }
     _ = record.consumerKind.follow(subscription)
+    _ = tableClockMs()
     while record.table.awaitsReach,
       let next: Position = cursor.firstIndividualAcknowledgement(atOrAfter: (tableReach ?? cursor.markDelete).successor)
     {
@@ -111,7 +115,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// region's acknowledgements would keep it from receiving the newer values again.
   var replaysTable: Bool { hasTakenOverTable(in: failoverEpoch()) || hasTableConsumer && record.table.target != nil }
   /// Whether that consumer did not get the newer values again.
-  var hasStaleTable: Bool { hasTableConsumer && (record.table.hasSkipped || record.table.isOvertaken) }
+  var hasStaleTable: Bool { hasTableConsumer && record.table.isStale }
   /// Whether the cursor still has entries that a consumer was not sent because compaction had removed them.
   var isWithinView: Bool { record.viewHorizon.map { viewStart != nil || cursor.markDelete < $0 } ?? false }
   var viewStart: Position? { CompactedStart.position(of: cursor) }
@@ -134,7 +138,27 @@ package final class SubscriptionReplica: @unchecked Sendable {
   }
 
   private func consumed() {
-    if record.table.isRunning, let subscription { record.table.acknowledged(nowMs: subscription.wallClockMs()) }
+    if record.table.isRunning {
+      let nowMs: Int64 = tableClockMs()
+      record.table.acknowledged(nowMs: nowMs)
+    }
+    reporter.changed()
+  }
+
+  /// The wall clock. If it was set since the last call, the runs are corrected first.
+  func tableClockMs() -> Int64 {
+    guard let nowMs: Int64 = subscription?.wallClockMs() else { return 0 }
+    let stepMs: Int64 = clockSteps.take(wallMs: nowMs, now: .now())
+    guard stepMs != 0 else { return nowMs }
+    record.table.clockStepped(byMs: stepMs)
+    save()
+    return nowMs
+  }
+
+  private func tableSkipped() {
+    guard !record.table.hasSkipped else { return }
+    record.table.hasSkipped = true
+    save()
     reporter.changed()
   }
 
@@ -243,20 +267,25 @@ package final class SubscriptionReplica: @unchecked Sendable {
   }
 
   /// A `readCompacted` consumer is about to be sent an entry.
-  func sendsToTable(_ entry: OriginRun, isFirst: Bool) {
-    let begins: Bool = isFirst || !record.table.isRunning
-    defer { if begins { save() } }
-    if begins, let subscription {
+  /// - Returns: false for the run's first entry of an origin. The cursor must be flushed first, and the call repeated.
+  func sendsToTable(_ entry: OriginRun, to consumer: ConsumerKey) -> Bool {
+    if consumer != sending.consumer || !record.table.isRunning {
+      let nowMs: Int64 = tableClockMs()
       record.table.begin(
         in: index.local.region, after: record.acknowledged.ends, hasHoles: hasHoles || isInsideBatch,
-        isHandedOver: isTableHandedOver, nowMs: subscription.wallClockMs())
-      (runStart, savedRevision) = (viewStart == nil ? cursor.markDelete : nil, nil)
+        isHandedOver: isTableHandedOver, nowMs: nowMs)
+      (runStart, savedRevision, sending) = (viewStart == nil ? cursor.markDelete : nil, nil, (consumer, []))
       reporter.changed()
     }
     record.table.send(entry.originFirst, of: entry.origin)
-    guard record.mayHaveRelayedHoles else { return }
-    record.mayHaveRelayedHoles = hasHoles
-    if hasHoles, record.table.wasConsumed(entry.originFirst, of: entry.origin) { record.table.hasSkipped = true }
+    if record.mayHaveRelayedHoles {
+      record.mayHaveRelayedHoles = hasHoles
+      if hasHoles, record.table.wasConsumed(entry.originFirst, of: entry.origin) { tableSkipped() }
+    }
+    if sending.origins.contains(entry.origin) { return true }
+    sending.origins.append(entry.origin)
+    save()
+    return false
   }
 
   /// Whether tables in several regions may have stopped inside the next batch. Runs count whole entries, so they cannot tell
@@ -523,9 +552,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
   {
     let hasRuns: Bool = !progress.tableRuns.all.isEmpty
     if hasRuns || record.table.isRunning, !isSendingToTable { _ = try await translate() }
+    let nowMs: Int64 = tableClockMs()
     let old: TableHistory = record.table
-    defer { if record.table != old { save() } }
-    let nowMs: Int64 = subscription?.wallClockMs() ?? 0
+    defer {
+      if record.table != old { save() }
+      if record.table.hasSkipped != old.hasSkipped { reporter.changed() }
+    }
     record.table.merge(progress.tableRuns, in: index.local.region, acknowledged: record.acknowledged.ends, nowMs: nowMs)
     let (all, isTakeover): (MessageSet, Bool) = (progress.acknowledged, hasTakenOverTable(in: epoch))
     let target: OriginVector? = hasTableConsumer ? record.table.target : nil
@@ -555,7 +587,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private func hasTakenOverTable(in epoch: Int) -> Bool { epoch > 0 && Int(record.tableTakeover) == epoch }
 
   private var isSendingToTable: Bool {
-    subscription?.activeConsumer.map { $0.options.wantsCompacted && $0.firstSentMs != nil } ?? false
+    guard let consumer: SubscriptionConsumer = subscription?.activeConsumer else { return false }
+    // Also while its run is being saved, or each report would end the run before its first entry.
+    return consumer.options.wantsCompacted && (consumer.firstSentMs != nil || consumer.key == sending.consumer)
   }
 
   /// Acknowledges, up to a local position, the entries for an Apache Pulsar cluster that came from here or from `origins`.
@@ -610,7 +644,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     guard let current = viewStart, next ?? .latest > current else { return }
     CompactedStart.set(next, of: cursor)
     var owed: MessageSet = record.table.owed
-    if !owed.remove(passed).isEmpty { record.table.hasSkipped = true }
+    if !owed.remove(passed).isEmpty { tableSkipped() }
     if next == nil, record.viewStage == .reading { record.viewStage = .passed }
     reporter.add(record.acknowledge(inView: passed))
     save()
@@ -641,10 +675,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     if cursor.markDelete != before { acknowledgedThrough = cursor.markDelete }
     guard isChanged else { return }
     reporter.relay(blockOf: block, from: region)
-    if let owed, cursor.isAcknowledged(owed) {
-      record.table.hasSkipped = true
-      save()
-    }
+    if let owed, cursor.isAcknowledged(owed) { tableSkipped() }
     if !record.mayHaveRelayedHoles, !reporter.isOnlyRegion(region), hasHoles {
       record.mayHaveRelayedHoles = true
       save()

@@ -198,7 +198,9 @@ package final class SubscriptionReporter: @unchecked Sendable {
     peers[region]?.isReportHeld = isHeld
     peers[region]?.isReportComplete = blocks.isEmpty && isTranslated && taken?.isAll == true
     progress.idFloor = replica.idFloor.level
-    progress.tableRuns = replica.record.table.reported(nowMs: subscription.wallClockMs())
+    let nowMs: Int64 = replica.tableClockMs()
+    let mustRepeat: Bool = peers.values.contains { Self.lastToRepeat(for: $0, in: subscription) != nil }
+    progress.tableRuns = replica.record.table.reported(nowMs: nowMs, mustRepeat: mustRepeat)
     return SubscriptionReport(subscription.name, .progress(progress))
   }
 
@@ -232,9 +234,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
     if peer.outbox.wasCurrent {
       stats.staleSeconds = peer.outbox.staleSince.map { max(0.001, Double((.now() - $0).nanoseconds) / 1e9) } ?? 0
     }
-    let done: Position =
-      subscription.replica?.readsView == true ? subscription.compactedMarkDelete : subscription.markDelete
-    if let last = peer.excluded?.lastUnacknowledged, done < last {
+    if let last = peer.excluded?.lastUnacknowledged, Self.done(in: subscription) < last {
       stats.wouldSkip = true
       stats.problem = "the copy in \(region) starts after messages that are still unacknowledged here, up to \(last)"
     } else if subscription.replica?.hasStaleTable == true {
@@ -242,12 +242,22 @@ package final class SubscriptionReporter: @unchecked Sendable {
       stats.problem =
         "its readCompacted consumer may have kept old values after it changed regions. "
         + "Run `meridian topics reset-cursor` to the earliest message"
-    } else if let last = peer.repeated?.lastUnacknowledged, done < last, subscription.replica?.replaysTable == true {
+    } else if let last: Position = Self.lastToRepeat(for: peer, in: subscription) {
       stats.wouldSkip = true
       stats.problem =
         "the copy in \(region) has acknowledged messages that the readCompacted consumer must repeat here, up to \(last)"
     }
     return stats
+  }
+
+  private static func done(in subscription: Subscription) -> Position {
+    subscription.replica?.readsView == true ? subscription.compactedMarkDelete : subscription.markDelete
+  }
+
+  /// The last entry that the peer has acknowledged, and that a table has yet to repeat here.
+  private static func lastToRepeat(for peer: Peer, in subscription: Subscription) -> Position? {
+    guard let last: Position = peer.repeated?.lastUnacknowledged, done(in: subscription) < last else { return nil }
+    return subscription.replica?.replaysTable == true ? last : nil
   }
 
   private static func blocksWithHoles(_ cursor: TopicCursor) -> Set<Position> {
@@ -306,6 +316,8 @@ package final class SubscriptionReporter: @unchecked Sendable {
     guard peers[region]?.repeated?.vector != arrived else { return }
     let last: Position? = try await lastUnacknowledged(through: arrived, of: region, in: replica)
     peers[region]?.repeated = (arrived, last)
+    // The other regions must know it in case this one is lost.
+    if last != nil { changed() }
   }
 
   private func lastUnacknowledged(through vector: OriginVector, of region: String, in replica: SubscriptionReplica)

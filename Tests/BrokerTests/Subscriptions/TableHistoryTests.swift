@@ -1,4 +1,5 @@
 import Access
+import EventLoops
 import TestSupport
 import Testing
 import TopicLog
@@ -49,12 +50,23 @@ private struct Model {
     if holes > 0 { copies[index].history.reach(Self.vector(end + holes)) }
   }
 
+  /// The region's last consumer is still connected, and processes `count` more messages.
+  mutating func extend(_ count: Int64, in index: Int) {
+    nowMs += 10
+    copies[index].acknowledged += count
+    let end: Int64 = copies[index].acknowledged
+    newest = max(newest, end)
+    copies[index].history.send(Position(ledgerID: 1, entryID: end), of: Self.origin)
+    copies[index].history.acknowledged(nowMs: nowMs + copies[index].clockOffsetMs)
+    copies[index].history.translated(through: Self.vector(end))
+  }
+
   mutating func report(from: Int, to: Int) {
     let (source, before) = (copies[from], copies[to].acknowledged)
     var history = copies[to].history
     history.merge(
-      source.history.reported(nowMs: nowMs + source.clockOffsetMs), in: "r\(to)", acknowledged: Self.vector(before),
-      nowMs: nowMs + copies[to].clockOffsetMs)
+      source.history.reported(nowMs: nowMs + source.clockOffsetMs, mustRepeat: true), in: "r\(to)",
+      acknowledged: Self.vector(before), nowMs: nowMs + copies[to].clockOffsetMs)
     if history.target == nil || !history.hasLastRun {
       history.yield()
       let next = Position(ledgerID: 1, entryID: before + 1)
@@ -71,9 +83,7 @@ private struct Model {
   }
 
   var alarms: [Int] {
-    copies.indices.filter {
-      copies[$0].history.hasSkipped || copies[$0].history.isOvertaken || copies[$0].history.target != nil
-    }
+    copies.indices.filter { copies[$0].history.isStale || copies[$0].history.target != nil }
   }
 }
 
@@ -152,7 +162,7 @@ private struct Model {
     model.consume(4, in: 1)
     if returns { model.consume(6, in: 0) }
     try model.reconnect()
-    #expect(model.alarms == [1] && model.copies[1].history.hasSkipped == returns)
+    #expect(model.alarms == (returns ? [0, 1, 2] : [1]) && model.copies[1].history.hasSkipped == returns)
   }
 
   @Test(arguments: [false, true])
@@ -174,12 +184,41 @@ private struct Model {
     #expect(model.copies.map(\.acknowledged) == [9, 9, 9] && model.alarms == [])
   }
 
-  @Test(arguments: [100, 3_600_000])
-  func aClockThatIsAheadHidesNoRun(offsetMs: Int64) throws {
+  @Test(arguments: [100, 3_600_000], [false, true])
+  func aClockThatIsAheadHidesNoRun(offsetMs: Int64, isRelayed: Bool) throws {
     var model = Model()
     model.copies[0].clockOffsetMs = offsetMs
     model.consume(4, in: 0)
     model.consume(2, in: 1)
+    if isRelayed {
+      model.report(from: 0, to: 2)
+      model.report(from: 2, to: 1)
+    }
+    try model.reconnect()
+    #expect(model.copies[1].acknowledged == 2 && model.alarms.contains(1))
+  }
+
+  @Test func aRunThatWasKnownStaysEarlierAfterItsClockIsCorrected() throws {
+    var model = Model()
+    model.copies[0].clockOffsetMs = 3_600_000
+    model.consume(1, in: 0)
+    model.report(from: 0, to: 1)
+    model.extend(3, in: 0)
+    model.consume(1, in: 1)
+    model.copies[0].clockOffsetMs = 0
+    try model.reconnect()
+    #expect(model.copies[1].acknowledged == 2 && model.alarms.contains(1))
+  }
+
+  @Test(arguments: [(0, 3_600_000), (1, -3_600_000)] as [(Int, Int64)])
+  func aClockThatIsCorrectedDuringTheOutageHidesNoRun(index: Int, offsetMs: Int64) throws {
+    var model = Model()
+    model.nowMs = 10_000_000
+    model.copies[index].clockOffsetMs = offsetMs
+    model.consume(4, in: 0)
+    model.consume(2, in: 1)
+    model.copies[index].clockOffsetMs = 0
+    model.copies[index].history.clockStepped(byMs: -offsetMs)
     try model.reconnect()
     #expect(model.copies[1].acknowledged == 2 && model.alarms.contains(1))
   }
@@ -202,6 +241,73 @@ private struct Model {
     model.nowMs = 1000
     model.consume(2, in: 1)
     #expect(model.copies[1].history.hasLastRun && model.alarms == [1])
+  }
+
+  @Test func onlyAStepOfTheWallClockCounts() {
+    var steps = ClockSteps()
+    let found: [Int64] = [(5000, 0), (9400, 4000), (2000, 5000), (3000, 6000)].map { (wallMs: Int64, ms: Int64) in
+      steps.take(wallMs: wallMs, now: .uptimeNanoseconds(UInt64(ms) * 1_000_000))
+    }
+    #expect(found == [0, 0, -8000, 0])
+  }
+
+  @Test(arguments: [1, 3 * TableRuns.kept])
+  func aTableThatLeavesALostRegionIsReportedEverywhere(connections: Int) throws {
+    var model = Model()
+    model.consume(4, in: 0)
+    model.consume(2, in: 1)
+    try model.reconnect()
+    for _ in 0..<connections { model.consume(1, in: 0) }
+    model.report(from: 0, to: 2)
+    #expect(model.copies[0].history.isStale && model.copies[2].history.isStale)
+    // Also after the region is rebuilt, and the consumer moves there.
+    model.copies[1] = Model.Copy(acknowledged: model.newest)
+    model.report(from: 0, to: 1)
+    model.consume(1, in: 1)
+    try model.reconnect()
+    #expect(model.alarms == [0, 1, 2])
+  }
+
+  /// Each region's clock has its own error, which can change. The consumer moves only after its last region has reported.
+  @Test func plannedMovesRaiseNoAlarmWhateverTheClocksSay() throws {
+    for seed in UInt64(0)..<100 {
+      var (random, model) = (SeededGenerator(seed: seed), Model())
+      model.nowMs = 10_000_000
+      for _ in 0..<20 {
+        let (index, stepped) = (Int.random(in: 0..<3, using: &random), Int.random(in: 0..<3, using: &random))
+        let stepMs = Int64.random(in: -100_000...100_000, using: &random)
+        model.copies[stepped].clockOffsetMs += stepMs
+        if Bool.random(using: &random) { model.copies[stepped].history.clockStepped(byMs: stepMs) }
+        model.consume(2, in: index, isHandedOver: true)
+        for to in 0..<3 where to != index { model.report(from: index, to: to) }
+        #expect(model.alarms == [], "seed \(seed)")
+      }
+    }
+  }
+
+  @Test func aRunThatKnewAClockThatIsAheadHidesNoOther() throws {
+    var model = Model()
+    model.copies[1].clockOffsetMs = 3_600_000
+    model.consume(2, in: 1)
+    model.report(from: 1, to: 2)
+    model.consume(2, in: 2)
+    model.consume(2, in: 0)
+    try model.reconnect()
+    #expect(model.copies[0].acknowledged == 2 && model.alarms.contains(0))
+  }
+
+  /// The consumer repeats messages after each move, and catches up before the link returns.
+  @Test(arguments: [-5, 0, 5])
+  func forcedMovesRaiseNoAlarm(offsetMs: Int64) throws {
+    var model = Model()
+    model.nowMs = 10_000_000
+    model.copies[0].clockOffsetMs = offsetMs
+    for index in [0, 1, 0, 2, 1, 0] {
+      model.consume(model.newest - model.copies[index].acknowledged + 1, in: index)
+      try model.reconnect()
+      #expect(model.alarms == [])
+      model.consume(3, in: index)
+    }
   }
 
   @Test func aConsumerThatStaysConnectedElsewhereEndsTheWait() throws {
