@@ -212,9 +212,9 @@ FAILOVER: list[Mistake] = [
     ("a restarted region does not ask its peers", "ClientRouter", "guard access == .serve,", "@ !ON,"),
     (
         "a failover leaves producers connected",
-        "ProducerRegistry",
-        "} disconnectClients()",
-        "}; if !ON { disconnectClients() }",
+        "TopicFence",
+        "if home.access(for: .producer, in: local) != .serve {",
+        "if !ON, home.access(for: .producer, in: local) != .serve {",
     ),
     (
         "a failover does not drain",
