@@ -74,7 +74,11 @@ private func entry(_ id: Int64, fields: [UInt8] = [], _ change: (inout BrokerEnt
   }
 
   @Test func aRecordThatHasLostItsMarkIsTheSameRecord() {
-    #expect(Set([elected(), elected(isCollected: nil)]).count == 1)
+    #expect(Set([elected(), elected(isCollected: nil), elected(heard: [])]).count == 1)
+  }
+
+  @Test func theRecordSaysIfTheWinnerHasNotHeardTheLoserSinceItsStart() {
+    #expect([elected(), elected(heard: ["ap"])].map(\.takeover?.isAfterRestart) == [nil, true])
   }
 
   @Test func doubtDelivers() {

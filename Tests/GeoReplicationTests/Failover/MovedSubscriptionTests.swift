@@ -31,6 +31,22 @@ import TopicLog
     _ = try await FailoverCoordinator(mesh.namespace, sites: sites).run(to: target, options)
   }
 
+  /// A consumer that was admitted during the drain would acknowledge messages after the last flush.
+  @Test func noConsumerAttachesOnceTheSubscriptionsAreMoving() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      let us = try SubscriptionCopy(mesh["us"])
+      try await us.subscribe()
+      try await failOver(mesh, to: "us", isForced: false)
+      let topic: Topic = try await us.topic
+      let draining: NamespaceHome = us.region.broker.resolver.home(of: mesh.namespace).beginning(to: "eu", nowMs: 1)
+      await topic.perform { $0.fence?.apply(draining, to: $0) }
+      try await visit("s", in: us)
+      await topic.perform { $0.fence?.apply(draining.movingSubscriptions(), to: $0) }
+      let error = await #expect(throws: BrokerError.self) { try await visit("s", in: us) }
+      #expect(error?.kind == .notReady)
+    }
+  }
+
   @Test func onlyANewSubscriptionWaitsForTheQuorum() async throws {
     try await GeoMesh.with(["us-eu"], relays: false, namespace: { $0.replicationQuorum = .init(regions: 2) }) { mesh in
       let (us, eu) = (try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]))
