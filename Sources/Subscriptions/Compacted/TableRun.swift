@@ -92,13 +92,13 @@ struct TableRuns: Hashable, Sendable {
   var hasSkipped: Bool = false
 }
 
-/// Notices when the wall clock is set, by comparing it with the monotonic one.
+/// Notices when the wall clock is set, by comparing it with the boot clock.
 struct ClockSteps: Sendable {
   private var offsetMs: Int64?
 
   /// Returns how far the wall clock was set forward, or back if negative, since the last step that this returned.
-  mutating func take(wallMs: Int64, now: NIODeadline) -> Int64 {
-    let current: Int64 = wallMs - Int64(now.uptimeNanoseconds / 1_000_000)
+  mutating func take(wallMs: Int64, bootMs: Int64) -> Int64 {
+    let current: Int64 = wallMs - bootMs
     let stepMs: Int64 = current - (offsetMs ?? current)
     guard offsetMs == nil || abs(stepMs) >= WallClock.toleratedSkewMs else { return 0 }
     offsetMs = current

@@ -148,7 +148,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// The wall clock. If it was set since the last call, the runs are corrected first.
   func tableClockMs() -> Int64 {
     guard let nowMs: Int64 = subscription?.wallClockMs() else { return 0 }
-    let stepMs: Int64 = clockSteps.take(wallMs: nowMs, now: .now())
+    let stepMs: Int64 = clockSteps.take(wallMs: nowMs, bootMs: BootClock.nowMs())
     guard stepMs != 0 else { return nowMs }
     record.table.clockStepped(byMs: stepMs)
     save()
@@ -703,6 +703,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     let start = own.lowered(to: progress.start)
     guard start != own else { return false }
     let unused: Position = try await lastBeforeMessages()
+    try require(revision)
     guard mayRewind(unusedThrough: unused) else { return false }
     let last = try await index.lastPosition(within: start)
     let inView: Position? = try await ViewSearch(index).first(beyond: start)

@@ -246,7 +246,7 @@ private struct Model {
   @Test func onlyAStepOfTheWallClockCounts() {
     var steps = ClockSteps()
     let found: [Int64] = [(5000, 0), (9400, 4000), (2000, 5000), (3000, 6000)].map { (wallMs: Int64, ms: Int64) in
-      steps.take(wallMs: wallMs, now: .uptimeNanoseconds(UInt64(ms) * 1_000_000))
+      steps.take(wallMs: wallMs, bootMs: Int64(ms))
     }
     #expect(found == [0, 0, -8000, 0])
   }
