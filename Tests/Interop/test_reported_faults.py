@@ -134,6 +134,18 @@ def test_a_winner_restored_by_a_moment_neither_vouches_for_messages_nor_hides_th
         assert "withdrawing" not in (us.directory / "log").read_text()
 
 
+def test_a_winner_that_had_heard_the_lost_region_only_briefly_does_not_vouch_for_messages(tmp_path):
+    with Voters(tmp_path) as voters, AutoDrill(voters, "briefly", "") as drill:
+        publish(drill, "t", [0])
+        with down(voters.eu):
+            pass
+        drill.await_settled("us")
+        voters.us.kill()
+        drill.await_failover()
+        await_lag(drill, "unless its disks were restored")
+        voters.us.start()
+
+
 def test_an_added_region_hears_of_restored_messages_and_void_output(tmp_path):
     with Voters(tmp_path, ("us", "eu", "ap"), transactionCoordinatorEnabled=True) as voters:
         voters.regions = ["us", "eu"]

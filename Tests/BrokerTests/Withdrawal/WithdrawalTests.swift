@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 import TopicLog
 
+@testable import Broker
 @testable import Election
 @testable import Failover
 @testable import Topics
@@ -79,6 +80,16 @@ private func entry(_ id: Int64, fields: [UInt8] = [], _ change: (inout BrokerEnt
 
   @Test func theRecordSaysIfTheWinnerHasNotHeardTheLoserSinceItsStart() {
     #expect([elected(), elected(heard: ["ap"])].map(\.takeover?.isAfterRestart) == [nil, true])
+  }
+
+  @Test func aRestartedWinnerReliesOnlyOnVotersThatHadTimeToRepairIt() throws {
+    let (old, new) = (try NamespaceName("a/old"), try NamespaceName("a/new"))
+    var check = RestartCheck(withVotesOn: [old], at: BootTime(milliseconds: 5))
+    check.note(answering: ["us", "ap"], at: BootTime(milliseconds: 60_004))
+    #expect(check.voters(satisfiedWith: old) == [] && check.voters(satisfiedWith: new) == ["us", "ap"])
+    check.note(answering: ["ap"], at: BootTime(milliseconds: 60_005))
+    check.note(answering: [], at: BootTime(milliseconds: 90_000))
+    #expect(check.voters(satisfiedWith: old) == ["ap"])
   }
 
   @Test func doubtDelivers() {

@@ -113,7 +113,7 @@ final class Promotions: Sendable {
     let home: NamespaceHome = try await broker.failover.storeForVoters(
       decision.activation(
         under: mandate, incarnation: broker.context.configuration.incarnation,
-        heard: broker.elector.view?.heardVoters ?? []),
+        heard: broker.elector.view?.restart?.voters(satisfiedWith: namespace) ?? []),
       of: namespace, basedOn: decision.basedOn, entry: decision.isCollected == true ? .collected : nil)
     guard home >= decision.home, home.region == mandate.holder else {
       throw BrokerError.notReady("the failover record has changed meanwhile")

@@ -10,8 +10,33 @@ package struct ElectorView: Sendable {
   package var leases: LeaseTable
   /// The other voters that do not answer.
   package var silentVoters: Set<String>
-  /// Those that have answered since the elector started.
-  var heardVoters: Set<String> = []
+  var restart: RestartCheck?
+}
+
+/// Which voters have had the time to notice that this region was restored by a moment when its elector started. No lineage mark
+/// shows such a restore, but a region that stays reachable resends what this one lacks. A value without I/O.
+struct RestartCheck: Sendable {
+  /// Streams have reconnected by then, and the audit has begun a new pass.
+  static let settlingMs: Int64 = 60_000
+
+  /// Automatic failover was enabled for any other namespace after the start, when its copies had been compared.
+  private let inherited: Set<NamespaceName>
+  private let settledAt: BootTime
+  private var heard: Set<String> = []
+  private var heardLate: Set<String> = []
+
+  init(withVotesOn namespaces: Set<NamespaceName>, at start: BootTime) {
+    (inherited, settledAt) = (namespaces, start + Self.settlingMs)
+  }
+
+  mutating func note(answering voters: Set<String>, at now: BootTime) {
+    heard.formUnion(voters)
+    if now >= settledAt { heardLate.formUnion(voters) }
+  }
+
+  func voters(satisfiedWith namespace: NamespaceName) -> Set<String> {
+    inherited.contains(namespace) ? heardLate : heard
+  }
 }
 
 /// Where a broker's successive electors publish their leases, tasks and decisions. Thread-safe.

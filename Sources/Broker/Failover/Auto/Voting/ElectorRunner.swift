@@ -24,6 +24,7 @@ final class ElectorRunner: @unchecked Sendable {
   private let journal: DecisionJournal
   private var elector: Elector<NamespaceHome>
   private var admission: ElectionAdmission
+  private var restart: RestartCheck
   private var commands: PendingCommands<EventLoopPromise<ElectionDecision>> = PendingCommands()
   private var reports: [(namespace: String, report: ElectionReport<NamespaceHome>)] = []
   /// The first one is in progress.
@@ -54,6 +55,7 @@ final class ElectorRunner: @unchecked Sendable {
       name: context.policies.localCluster, run: Chance.number(in: 1...UInt64(ElectionLimits.number)),
       stored: Dictionary(uniqueKeysWithValues: entries.map { ($0.key.description, $0.value.vote) }),
       leadsUntil: .distantFuture, now: .now(), wallClockMs: WallClock.nowMs())
+    restart = RestartCheck(withVotesOn: Set(entries.keys), at: .now())
     changedVotes = Set(context.votes.all.keys)
   }
 
@@ -65,9 +67,9 @@ final class ElectorRunner: @unchecked Sendable {
     let now: BootTime = .now()
     guard isCurrent() else { return }
     let actions: [ElectionAction<NamespaceHome>] = elector.handle(event, at: now)
-    parts.board.show(
-      ElectorView(leases: elector.leases, silentVoters: elector.silentVoters, heardVoters: elector.heardVoters),
-      while: leads)
+    let silent: Set<String> = elector.silentVoters
+    restart.note(answering: elector.heardVoters.subtracting(silent), at: now)
+    parts.board.show(ElectorView(leases: elector.leases, silentVoters: silent, restart: restart), while: leads)
     for action in actions { perform(action) }
   }
 
