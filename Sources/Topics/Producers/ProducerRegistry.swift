@@ -77,10 +77,10 @@ package struct ProducerRegistry: Sendable {
     }
     if let epoch = grant.topicEpoch, grant.isReady, epoch != spec.topicEpoch || grant.producer.arrival != .unknown {
       do {
-        try await saveTopicEpoch(epoch)
+        try await saveTopicEpoch(epoch, of: grant.producer)
       } catch {
         try await removeProducer(grant.producer)
-        throw BrokerError(.metadata, "The topic epoch could not be saved: \(error)")
+        throw error as? BrokerError ?? BrokerError(.metadata, "The topic epoch could not be saved: \(error)")
       }
     }
     if spec.metadata[ReplicatorStreamProperty.compacted] != nil, let resume = grant.resume, resume.ledgerID < 0 {
@@ -268,7 +268,7 @@ package struct ProducerRegistry: Sendable {
     Task(on: topic.eventLoop) {
       do {
         try await ProducerNumbering(topic).settle(producer)
-        try await saveTopicEpoch(promotion.topicEpoch)
+        try await saveTopicEpoch(promotion.topicEpoch, of: producer)
         try await topic.onLoop { _ in
           producer.announce(.ready(requestID: producer.spec.requestID, topicEpoch: promotion.topicEpoch))
         }
@@ -279,10 +279,22 @@ package struct ProducerRegistry: Sendable {
     }
   }
 
-  /// Makes an epoch durable before its producer hears of it.
-  private func saveTopicEpoch(_ epoch: Int64) async throws {
+  /// Makes an epoch durable before its producer hears of it. A late write must not lower a successor's epoch, which would
+  /// readmit a fenced producer.
+  private func saveTopicEpoch(_ epoch: Int64, of producer: TopicProducer) async throws {
     let metadata: any MetadataStore = try await topic.onLoop { $0.services.metadata }
-    try await metadata.put(Topic.epochKey(topic.name), Array("\(epoch)".utf8))
+    let key: String = Topic.epochKey(topic.name)
+    while true {
+      let expected: ExpectedVersion = try await metadata.get(key).map { .exactly($0.version) } ?? .absent
+      // After the read, so that a successor's write fails either this check or the put.
+      guard try await topic.onLoop({ $0.producers.contains(producer) }), try await topic.log.confirmOwnership() else {
+        throw BrokerError.notReady("The producer was closed while it was being created")
+      }
+      do {
+        try await metadata.put(key, Array("\(epoch)".utf8), expected: expected)
+        return
+      } catch MetadataError.versionMismatch { try Task.checkCancellation() }
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 @testable import Catalog
 import Bytes
+import EventLoops
 import PulsarWire
 import TestSupport
 import Testing
@@ -166,6 +167,28 @@ import Testing
       #expect(try await client.receive(.error).error.error == .producerFenced)
       try await client.close()
       try await other.close()
+    }
+  }
+
+  @Test func aLateWriteOfAnOldEpochReadmitsNoFencedProducer() async throws {
+    try await TestRegion.with { region in
+      let name = try TopicName(topic)
+      let (slow, fenced, holder) = (try await region.connect(), try await region.connect(), try await region.connect())
+      let isResumed = NIOLockedValueBox(false)
+      region.metadata.delayWrite(of: "/topic-epochs/") {
+        try await region.broker.operations.unloadTopic(name)
+        #expect(try await fenced.producer(topic) { $0.producerAccessMode = .exclusive }.topicEpoch == 0)
+        #expect(try await holder.producer(topic) { $0.producerAccessMode = .exclusiveWithFencing }.topicEpoch == 1)
+        isResumed.withLockedValue { $0 = true }
+      }
+      try await slow.sendProducer(topic, id: 1) { $0.producerAccessMode = .exclusive }
+      #expect(try await slow.receive(.error).error.error == .serviceNotReady)
+      await eventually { isResumed.withLockedValue { $0 } }
+      _ = try await fenced.receive(.closeProducer)
+      try await region.broker.operations.unloadTopic(name)
+      try await fenced.sendProducer(topic, id: 2) { ($0.producerAccessMode, $0.topicEpoch) = (.exclusive, 0) }
+      #expect(try await fenced.receive(.error).error.error == .producerFenced)
+      for client in [slow, fenced, holder] { try await client.close() }
     }
   }
 
