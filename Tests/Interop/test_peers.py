@@ -352,7 +352,8 @@ def test_leave_keeps_the_data_and_reports_the_backlog(sites, tmp_path):
         assert "--force" in sites.run("leave", "us", "eu", code=1)
         leave = ["leave", "eu", "--from", "us", "--force"]
         eventually(lambda: "acme/orders us:eu: 25 messages not yet" in sites.run(*leave, "--dry-run"), every=0.3)
-        assert "eu was skipped" in sites.run(*leave)
+        output = sites.run(*leave)
+        assert "eu was skipped" in output and "kept old values" in output
         assert us.admin("GET", "clusters") == ["us"] and us.admin("GET", "/meridian/v1/peers") == {}
         eventually(lambda: not link.is_open())
         eventually(lambda: us.admin("GET", "/meridian/v1/links") == [])

@@ -96,7 +96,8 @@ def test_clients_stay_away_from_a_rebuilt_region_until_its_last_refill(sites, tm
     assert "acme/logs is not refilled" in output and not listens(us.pulsar_port)
     assert "does not copy backup and protection" in output
     assert "us is closed to clients" in cli("failover plan acme/orders --to us", 1)
-    assert "--yes" in cli("replication open --region us", 1)
+    refusal = cli("replication open --region us", 1)
+    assert "--yes" in refusal and "kept old values" in refusal
     publish(b"half")
     assert "stays closed" in cli("replication refill acme/logs --region us --yes --keep-closed")
     assert "us is now open" in cli("replication refill acme/logs --region us --yes")

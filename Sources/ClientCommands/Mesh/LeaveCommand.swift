@@ -1,5 +1,6 @@
 import Catalog
 import Commands
+import Failover
 import Inputs
 import MeshHealth
 import MeshOperations
@@ -143,6 +144,7 @@ struct LeaveCommand: AsyncParsableCommand {
         """
       )
     }
+    if !skipped.isEmpty { print(RefillPlan.staleTableWarning) }
   }
 }
 

@@ -1,4 +1,5 @@
 import Commands
+import Failover
 import MeshHealth
 import MeshOperations
 
@@ -32,6 +33,7 @@ struct ReplicationOpenCommand: AsyncParsableCommand {
     let report: Report = Report(region: plan.region.name, wasClosed: plan.isClosed, warnings: plan.findings.map(\.text))
     ChangedRegions.announce([plan.region])
     for warning in report.warnings { Output.note("Warning: \(warning)\n") }
+    if !report.warnings.isEmpty { Output.note("\(RefillPlan.staleTableWarning)\n") }
     if !yes, !report.warnings.isEmpty {
       try Confirmation.ask(for: report.region, "\(report.region) will admit clients before it is refilled", or: "--yes")
     }

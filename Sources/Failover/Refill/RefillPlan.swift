@@ -55,6 +55,11 @@ package struct RefillPlan: Sendable {
       return others.flatMap(\.subscriptions).contains { $0.report != nil && needed.contains(Name($0.name)) }
     }
 
+    /// Whether a replicated subscription builds a table, so that its consumer may have been in any region.
+    var hasReplicatedTable: Bool {
+      sources.values.contains { $0.subscriptions.contains { $0.isTable == true && $0.report != nil } }
+    }
+
     /// All copies of the subscriptions whose consumers need replaced values.
     private var readersOfLog: [RefillTopic.Subscription] {
       let all: [RefillTopic.Subscription] = sources.values.flatMap(\.subscriptions) + (target?.subscriptions ?? [])
@@ -188,6 +193,12 @@ package struct RefillPlan: Sendable {
     }
   }
 
+  /// Only the lost region knew that a consumer had repeated old values there, so health cannot report it.
+  package static var staleTableWarning: String {
+    "If a readCompacted consumer moved to a region that was then lost, and had not caught up there, it can have kept old "
+      + "values. Reset its subscription to the earliest message."
+  }
+
   private static func omittedBacklog(in source: String) -> String {
     "\(source) may have compacted away old values that a subscription has not acknowledged. If it sends its compacted "
       + "view, consumers without readCompacted skip them in every region"
@@ -308,6 +319,9 @@ package struct RefillPlan: Sendable {
     ) { topic in
       isTargetActive && topic.target?.isUnused != false
         && topic.sources.values.contains { $0.mayHaveVoidOutput == true && $0.localMessages > 0 }
+    }
+    warn("\(Self.staleTableWarning) This affects") { topic in
+      topic.hasReplicatedTable && (!order.lostRegions.isEmpty || order.topic == nil && topic.target?.isUnused != false)
     }
     warn("Every source has trimmed the oldest messages of these topics, so those are not restored") { topic in
       topic.target?.isUnused != false && !topic.sources.isEmpty

@@ -174,6 +174,18 @@ import TopicLog
     }
   }
 
+  @Test(arguments: [true, false]) func theRefillOfAnEmptyRegionWarnsOfTables(readsCompacted: Bool) async throws {
+    try await withRemovedValue { mesh, us, ap in
+      try await us.subscribe()
+      _ = try await backlog(ofTableIn: us, readsCompacted: readsCompacted)
+      try await mesh.cut("us", "ap")
+      try await mesh.cut("eu", "ap")
+      try await mesh["ap"].broker.deleter.deleteTopic(ap.name, force: true)
+      let warnings = try await mesh.refiller(of: "ap").plan(mesh.order("ap")).warnings
+      #expect(warnings.contains { $0.contains("kept old values") && $0.hasSuffix("\(ap.name)") } == readsCompacted)
+    }
+  }
+
   @Test func aRefillWarnsOfASourceThatHasExpiredWhatAnotherCopyKeeps() throws {
     func copy(hasDiscarded: Bool?, isTable: Bool? = nil) -> RefillTopic {
       var (copy, subscription) = (RefillTopic(), RefillTopic.Subscription(name: "s", properties: [:], report: ""))
