@@ -14,6 +14,7 @@ from processes import run
 from sites import Sites
 
 SKIPS = "readers that have received newer messages skip the recovered ones"
+UNCHECKED = "could not check whether persistent://public/default/orders had messages after"
 
 
 def cli(region, *arguments, code=0):
@@ -271,6 +272,57 @@ def test_adoption_counts_the_messages_that_only_a_missing_object_has(tmp_path, d
                 return
         assert json.loads(cli(region, "ledgers", "adopt", topic, "--json"))["warnings"] == []
         assert consume(region, topic, expected[-1]) == expected
+
+
+def offload_all_but_the_last(region, topic):
+    """Restores the metadata to before 22 messages in three ledgers, and returns both."""
+    back_up(region)
+    published = publish(region, topic, "a", 22)
+    ledgers = ledgers_of(region, topic)
+    collect_everywhere = fragment(region, ledgers[1])
+    offload(region, topic)
+    collect_everywhere()
+    restore(region)
+    return published, ledgers
+
+
+def test_adoption_reports_a_gap_between_listed_ledgers(tmp_path):
+    with tiered_topic(tmp_path) as (region, topic):
+        _, (first, second, third) = offload_all_but_the_last(region, topic)
+        adopt = ("ledgers", "adopt", topic, f"--ledgers={first},{third}")
+        planned = cli(region, *adopt, "--dry-run")
+        assert f"remain orphaned: {second}\n" in planned and "missing" not in planned
+        with missing_object(tmp_path, second):
+            assert f"10 messages are missing between ledgers {first} and {third}" in cli(region, *adopt)
+
+
+def test_adoption_reports_a_missing_first_object_and_attaches_it_later(tmp_path):
+    with tiered_topic(tmp_path) as (region, topic):
+        expected, (first, second, _) = offload_all_but_the_last(region, topic)
+        with missing_object(tmp_path, first):
+            (warning,) = json.loads(cli(region, "ledgers", "adopt", topic, "--json"))["warnings"]
+        assert warning.startswith(f"10 messages of persistent://{topic} were not found before ledger {second},")
+        assert "not found" not in cli(region, "ledgers", "adopt", topic, "--subscription=again")
+        assert consume(region, topic, expected[-1]) == expected
+
+
+@pytest.mark.parametrize("count", [2, 12], ids=["the only one", "after another"])
+def test_adoption_says_that_the_last_object_may_be_missing(tmp_path, count):
+    with tiered_topic(tmp_path) as (region, topic):
+        back_up(region)
+        publish(region, topic, "a", count)
+        *earlier, last = ledgers_of(region, topic)
+        collect_everywhere = fragment(region, last)
+        cli(region, "namespaces", "set-offload-threshold", "public/default", "--size=0")
+        # The topic creates no newer ledger until it gets a message.
+        cli(region, "topics", "unload", topic)
+        assert ledgers_of(region, topic)[-1] == last
+        collect_everywhere()
+        restore(region)
+
+        with missing_object(tmp_path, last):
+            printed = " ".join(cli(region, "ledgers", "adopt", topic, code=0 if earlier else 1).split())
+        assert f"{UNCHECKED} {f'ledger {earlier[-1]}' if earlier else 'the ledgers that it lists'}," in printed
 
 
 @pytest.mark.parametrize("backup", ["before", "after"])

@@ -65,7 +65,7 @@ struct AdoptionRepeats: Sendable {
   }
 
   /// An entry has the index of its last message.
-  fileprivate static func firstIndex(in header: EntryHeader) -> Int64? {
+  static func firstIndex(in header: EntryHeader) -> Int64? {
     let count: Int? = header.entry.withUnsafeReadableBytes { try? EntryLayout($0).facts(of: $0).messageCount }
     return header.brokerEntryMetadata?.index.map { $0 &- Int64((count ?? 1) - 1) }
   }
@@ -139,7 +139,7 @@ struct AdoptionRepeats: Sendable {
   }
 
   /// - Parameter ids: consecutive entries.
-  fileprivate func read(_ ids: [EntryID], of found: OrphanSearch.Found) async throws -> [EntryID: LedgerEntry] {
+  func read(_ ids: [EntryID], of found: OrphanSearch.Found) async throws -> [EntryID: LedgerEntry] {
     if let orphan: OrphanedLedger = found.orphan { return try await operations.read(ids, of: orphan) }
     guard let copy: ArchivedLedger = found.copy, let archive: ArchiveSearch = search.archive else { return [:] }
     return try await archive.read(ids, of: copy)
@@ -163,103 +163,5 @@ struct AdoptionRepeats: Sendable {
       same.producerBytes == next.producerBytes
     else { return nil }
     return low
-  }
-}
-
-/// Finds the messages that are missing before adopted ledgers. Bookies delete an offloaded ledger, so without its object only
-/// the indices of the messages around it show that it existed, or was longer.
-struct AdoptionGaps {
-  typealias Part = OrphanAdoption.Part
-
-  /// Why the adoption needs `--allow-loss`.
-  private(set) var refusals: [String] = []
-  private(set) var warnings: [String] = []
-
-  private let parts: [Part]
-  private let repeats: AdoptionRepeats
-  /// The ledgers that the topic keeps, with the copy of each one that only tiered storage has.
-  private var listed: [LedgerID: ArchivedLedger?] = [:]
-  private var outline: TopicLog.Outline?
-  /// By how many messages the indices went back after earlier restores.
-  private var setbacks: Set<Int64> = []
-
-  private var operations: LedgerOperator { repeats.search.operations }
-
-  /// - Parameter parts: all orphaned ledgers of `source`, with the entries that they repeat.
-  init(before parts: [Part], of source: TopicName, _ repair: ChainRepair, _ repeats: AdoptionRepeats) async throws {
-    (self.parts, self.repeats) = (parts.filter { $0.last >= 0 }, repeats)
-    let ids: [LedgerID] = self.parts.map(\.id)
-    guard let first: LedgerID = ids.min(), let last: LedgerID = ids.max() else { return }
-    outline = try await operations.metadata.get(TopicLog.Outline.root + source.storagePath).map(TopicLog.Outline.init)
-    for ledger in try await TopicLog.contents(of: source.storagePath, in: operations.metadata).log
-    where !repair.dropped.contains(ledger.id) {
-      listed.updateValue(ledger.isOnBookies ? nil : ledger.copy, forKey: ledger.id)
-    }
-    for copy in repair.moved { listed[copy.ledgerID] = copy }
-    let order: [LedgerID] = Set(ids).union(listed.keys).sorted()
-    for (place, id) in order.enumerated() where (first...last).contains(id) {
-      do { try await check(id, after: order[..<place]) } catch {
-        try Task.checkCancellation()
-        warnings.append("failed to check whether messages are missing before ledger \(id): \(error)")
-      }
-    }
-  }
-
-  private mutating func check(_ id: LedgerID, after earlier: ArraySlice<LedgerID>) async throws {
-    guard let (previous, entry) = try await lastEntry(among: earlier),
-      let end: BrokerEntryMetadataView = (try? EntryHeader.parse(entry.payload))?.brokerEntryMetadata,
-      let lastIndex: Int64 = end.index, let endMs: Int64 = end.brokerTimestampMs,
-      let front: EntryHeader = try await repeats.front(of: id, parts),
-      let firstIndex: Int64 = AdoptionRepeats.firstIndex(in: front),
-      let frontMs: Int64 = front.brokerEntryMetadata?.brokerTimestampMs
-    else { return }
-    let missing: Int64 = firstIndex &- lastIndex &- 1
-    // An entry that is repeated after a failed write keeps its time.
-    if missing < 0, frontMs > endMs { setbacks.insert(0 &- missing) }
-    guard missing > 0, let part: Part = parts.first(where: { $0.id == id }) else { return }
-    // A late adoption advances the indices by as much again, and the restored record may be too old to show it.
-    guard setbacks.remove(missing) == nil else { return }
-    let createdMs: Int64? = try? await operations.show(previous).createdMs
-    let begunMs: Int64 = min(endMs, createdMs ?? parts.first { $0.id == previous }?.found.report.firstMs ?? endMs)
-    // After all metadata was lost, a ledger with a lower ID can be the newer one.
-    guard begunMs <= frontMs, !recordExplainsJump(from: previous, to: part.id, during: begunMs...frontMs) else {
-      return
-    }
-    let count: String = missing == 1 ? "1 message is" : "\(missing) messages are"
-    refusals.append("\(count) missing between ledgers \(previous) and \(id)")
-  }
-
-  /// A late adoption advances the indices when the topic is next loaded, and can put ledgers before trimmed ones.
-  private func recordExplainsJump(from previous: LedgerID, to id: LedgerID, during time: ClosedRange<Int64>) -> Bool {
-    guard let outline else { return false }
-    if (previous + 1..<id).contains(outline.trimmedThrough.ledgerID) { return true }
-    // Neither a review nor the adoption of the previous ledger itself was late.
-    return outline.adoptionTimes.contains { (ledger: LedgerID, atMs: Int64) in
-      ledger >= 0 && atMs != outline.adoptionTimes[previous] && time.contains(atMs)
-    }
-  }
-
-  /// The last entry of the last ledger that has any; nil if there is none, or this process cannot read it.
-  private func lastEntry(among ids: ArraySlice<LedgerID>) async throws -> (LedgerID, LedgerEntry)? {
-    for id in ids.reversed() {
-      let entry: LedgerEntry?
-      if let part: Part = parts.first(where: { $0.id == id }) {
-        entry =
-          part.found.orphan == nil && part.found.copy == nil
-          ? try await operations.read(id, from: part.last, through: part.last).first
-          : try await repeats.read([part.last], of: part.found)[part.last]
-      } else if let copy: ArchivedLedger = listed[id] ?? nil {
-        entry = try await repeats.search.archive?.read(copy, from: copy.entries - 1, maxEntries: 1).first
-      } else if repeats.isDryRun, let tail: OrphanedLedger = try await operations.openEnd(of: id) {
-        guard tail.lastEntry >= 0 else { continue }
-        entry = try await operations.read([tail.lastEntry], of: tail)[tail.lastEntry]
-      } else {
-        // The topic gets the end that recovery finds, which is too early if a bookie has deleted the ledger.
-        guard let last: EntryID = try await operations.recover(id).lastEntry, last >= 0 else { continue }
-        entry = try await operations.read(id, from: last, through: last).first
-      }
-      return entry.map { (id, $0) }
-    }
-    return nil
   }
 }

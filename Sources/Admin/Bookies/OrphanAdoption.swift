@@ -53,8 +53,10 @@ struct OrphanAdoption: Sendable {
   let isDryRun: Bool
   let allowsLoss: Bool
   let offloaded: ResentEntries.Reader
+  var tieredPolicies: AdoptionTiering.Policies = { _ in nil }
 
   private var operations: LedgerOperator { search.operations }
+  private var tiering: AdoptionTiering { AdoptionTiering(archive: search.archive, policies: tieredPolicies) }
   private var repeats: AdoptionRepeats {
     AdoptionRepeats(search: search, topic: topic, isDryRun: isDryRun, offloaded: offloaded)
   }
@@ -76,7 +78,8 @@ struct OrphanAdoption: Sendable {
       // Without consent, `settle` refuses them.
       if allowsLoss, try await search.isFragment(all[index]) { fragments.append(found.report.ledgerId) }
     }
-    let unnamed: [String] = ids == nil ? Self.warnings(ofUnnamed: all, source) : []
+    let unchecked: [String] =
+      ids == nil ? Self.warnings(ofUnnamed: all, source) + tiering.endWarnings(of: source, among: all) : []
     let repair: ChainRepair = try await ChainRepair(of: source, search, fences: !isDryRun) {
       source == topic ? try await offloaded($0) : nil
     }
@@ -112,7 +115,7 @@ struct OrphanAdoption: Sendable {
     let reuse: SchemaReuse = try await schemaReuse(in: survey, chosen, of: source)
     if reuse.hasFreeNumbers, !isDryRun { try await RestoreMark.renew(in: operations.metadata) }
     guard !chosen.isEmpty || !survey.correctedTopics.isEmpty || !repair.isEmpty else {
-      let notes: [String] = losses + unnamed + repair.warnings + reuse.warnings + survey.warnings
+      let notes: [String] = losses + unchecked + repair.warnings + reuse.warnings + survey.warnings
       throw AdminFailure(404, (["No orphaned ledgers found for \(source)"] + notes).joined(separator: "; "))
     }
     if !allowsLoss {
@@ -130,21 +133,27 @@ struct OrphanAdoption: Sendable {
       }
       parts.append(part)
     }
-    // A list of ledgers may omit some on purpose.
-    let gaps: AdoptionGaps = try await AdoptionGaps(before: ids == nil ? parts : [], of: source, repair, repeats)
+    var gaps: [String] = []
+    if ids == nil {
+      let found: AdoptionGaps = try await AdoptionGaps(before: parts, of: source, repair, tiering, repeats)
+      gaps = found.refusals
+      losses += gaps + found.warnings
+    } else {
+      losses += try await AdoptionGaps.warnings(selecting: parts, among: all, of: source, repair, tiering, repeats)
+    }
     let listed: [LedgerID] = try await repeats.listedLedgers()
     parts = try await repeats.withoutRepetition(parts, in: listed)
     try await repeats.requireOneCopy(parts, in: listed.filter { source == topic && !repair.dropped.contains($0) })
-    guard allowsLoss || gaps.refusals.isEmpty else {
+    guard allowsLoss || gaps.isEmpty else {
       throw AdminFailure(
         409,
-        "\(Self.summary(of: gaps.refusals)). If the messages were offloaded, make the tiered storage available and set "
+        "\(Self.summary(of: gaps)). If the messages were offloaded, make the tiered storage available and set "
           + "its offload policies again. If they were trimmed or are lost, add --allow-loss to continue without them")
     }
-    losses += gaps.refusals + gaps.warnings
     guard !parts.isEmpty || chosen.isEmpty || !repair.isEmpty else {
-      throw AdminFailure(
-        404, "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic")
+      let reason: String =
+        "No ledgers to attach: every entry in these orphaned ledgers is also in a later ledger of the topic"
+      throw AdminFailure(404, ([reason] + losses + unchecked).joined(separator: "; "))
     }
     let trimmed: [String] = try await survey.trimmedParts()
     guard allowsLoss || trimmed.isEmpty else {
@@ -175,7 +184,7 @@ struct OrphanAdoption: Sendable {
       subscription: subscription, dryRun: isDryRun, correctedTopics: survey.correctedTopics,
       incompleteTopics: survey.incompleteTopics, abortedTransactions: survey.unknown.map(\.description),
       droppedLedgers: repair.dropped, offloadedLedgers: repair.moved.map(\.ledgerID),
-      warnings: losses + unnamed + repair.warnings + reuse.refusals + reuse.warnings + survey.warnings + order)
+      warnings: losses + unchecked + repair.warnings + reuse.refusals + reuse.warnings + survey.warnings + order)
   }
 
   private static func summary(of losses: [String]) -> String {
@@ -197,7 +206,7 @@ struct OrphanAdoption: Sendable {
     async throws -> SchemaReuse
   {
     var owners: [LedgerID: TopicName] = [:]
-    for found in chosen { owners[found.report.ledgerId] = found.report.topic.flatMap { try? TopicName($0) } ?? source }
+    for found in chosen { owners[found.report.ledgerId] = found.owner ?? source }
     let uses: [LedgerID: SchemaReuse.Uses] = survey.schemaUses.filter { source == topic || owners[$0.key] != nil }
     return try await SchemaReuse(uses, in: topic, attaching: owners, operations.metadata)
   }

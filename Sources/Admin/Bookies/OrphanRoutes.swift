@@ -41,9 +41,19 @@ struct OrphanRoutes {
         search: try await Self.search(services), topic: topic,
         subscription: request.query["subscription"] ?? Self.subscription, isDryRun: try request.flag("dry_run"),
         allowsLoss: try request.flag("allow_loss"),
-        offloaded: { try await services.broker?.storedEntry(at: $0, of: topic) })
+        offloaded: { try await services.broker?.storedEntry(at: $0, of: topic) },
+        tieredPolicies: { Self.tieredPolicies(of: $0, services.broker) })
       return try .json(try await adoption.run(of: source, only: wish?.ledgers.map { Set($0) }))
     }
+  }
+
+  private static func tieredPolicies(of topic: TopicName, _ broker: Broker?) -> PersistencePolicies? {
+    guard let broker else { return nil }
+    let own: TopicPolicies? = broker.policies.cachedTopicPolicies(for: topic)
+    let inherited: NamespacePolicies? = broker.policies.cachedPolicies(for: topic.namespace)
+    let offload: OffloadPolicy = OffloadPolicy(topic: own, namespace: inherited, broker: broker.configuration.offload)
+    guard offload.isRequested else { return nil }
+    return own?.persistence ?? inherited?.persistence ?? broker.configuration.defaults.persistence
   }
 
   /// The bookies of this process look now, the others have looked when they started or last collected garbage.

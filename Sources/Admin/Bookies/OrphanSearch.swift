@@ -1,5 +1,6 @@
 import HTTP
 import Bytes
+import Catalog
 import EventLoops
 import Ledgers
 import MetadataStore
@@ -19,6 +20,9 @@ struct OrphanSearch: Sendable {
     var spare: ArchivedLedger?
     /// Set if there is such a copy, but it is unreadable.
     var doubt: String?
+
+    /// The topic that wrote it, if that is known.
+    var owner: TopicName? { report.topic.flatMap { try? TopicName($0) } }
   }
 
   let operations: LedgerOperator

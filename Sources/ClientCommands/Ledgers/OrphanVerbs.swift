@@ -81,6 +81,10 @@ enum OrphanVerbs {
         reads the other topics' recent and orphaned ledgers, and reloads the topics that it corrects. It also \
         removes the ledgers that were trimmed since the backup, and finds those that were offloaded.
 
+        The command refuses if messages are missing between two ledgers; with --ledgers, it only warns. It also warns \
+        if the topic's first messages are not found, or if it cannot rule out that its last ledgers are missing from \
+        tiered storage.
+
         Example: meridian ledgers adopt demo/orders/created --dry-run
         Example: meridian ledgers adopt demo/orders/restored --of demo/orders/created
         Example: meridian ledgers adopt demo/orders/created --ledgers 7,8,12

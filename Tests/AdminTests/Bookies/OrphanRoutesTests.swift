@@ -2,7 +2,6 @@ import Bytes
 import Catalog
 import EventLoops
 import Foundation
-import Ledgers
 import MetadataStore
 import PulsarWire
 import Schemas
@@ -12,6 +11,7 @@ import Testing
 import TopicLog
 
 @testable import Admin
+@testable import Ledgers
 
 @Suite("Ledgers that no topic names", .oneCore)
 struct OrphanRoutesTests {
@@ -291,7 +291,7 @@ struct OrphanRoutesTests {
     }
   }
 
-  @Test("need consent if messages are missing between them, unless they are listed", arguments: [false, true])
+  @Test("need consent if messages are missing between them, or warn if they are listed", arguments: [false, true])
   func missingMessages(areListed: Bool) async throws {
     try await BookieAdminFixture.run(bookies: 3) { api in
       try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
@@ -311,7 +311,100 @@ struct OrphanRoutesTests {
         areListed
         ? try await api.call("PUT", adopt, "{\"ledgers\":\(ids)}")
         : try await api.call("PUT", adopt + "&allow_loss=true")
-      #expect(done.status == 200 && done.text.contains(gap) != areListed)
+      #expect(done.status == 200 && done.text.contains(gap))
+    }
+  }
+
+  private struct Warnings: Decodable { var warnings: [String] }
+
+  @Test("that are listed are compared with those of their own topic", arguments: ["", "-saved"])
+  func selection(suffix: String) async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      var ids: [LedgerID] = []
+      for indices: Range<Int64> in [0..<2, 2..<4, 7..<8, 8..<9] {
+        ids.append(try await Self.lost(indices.map { try Self.entry($0, names: Self.topic) }, api))
+      }
+      let foreign = try await Self.lost((0..<20).map { try Self.entry($0, names: Self.topic + "-other") }, api)
+      let later = try await Self.lost([Self.entry(10, names: Self.topic)], api)
+      func warnings(_ selected: [LedgerID]) async throws -> [String] {
+        let adopt: String = "/api/v1/ledger/adopt?dry_run=true&topic=\(Self.topic)\(suffix)"
+        let done = try await api.call("PUT", adopt, "{\"ledgers\":\(selected)}")
+        return try JSONDecoder().decode(Warnings.self, from: Data(done.text.utf8)).warnings.map {
+          $0.components(separatedBy: " of \(Self.topic). ")[0]
+        }
+      }
+      func omits(_ omitted: ArraySlice<LedgerID>) -> String {
+        "these earlier ledgers of \(Self.topic) are left out, and remain orphaned: "
+          + omitted.map { "\($0)" }.joined(separator: ", ")
+      }
+      #expect(try await warnings([ids[0], ids[1], foreign]) == [])
+      #expect(try await warnings([ids[1]]) == [omits(ids[..<1])])
+      let gap: String = "3 messages are missing between ledgers \(ids[1]) and \(ids[2])"
+      #expect(try await warnings([ids[0], ids[3]]) == [omits(ids[1...2]), gap])
+      let hidden: String = "1 message is missing between ledgers \(ids[3]) and \(later)"
+      #expect(try await warnings([ids[3], foreign, later]) == [omits(ids[...2]), hidden])
+    }
+  }
+
+  /// The warnings of a dry run in a broker whose tiered storage is empty.
+  private static func warnings(_ api: BookieAdminFixture, tiered: PersistencePolicies?) async throws -> [String] {
+    _ = try await orphans(api)
+    let search = OrphanSearch(operations: LedgerOperator(client: api.ledgers), archive: try await ArchiveSearch(nil))
+    return try await OrphanAdoption(
+      search: search, topic: TopicName(topic), subscription: "adopted", isDryRun: true, allowsLoss: false,
+      offloaded: { _ in nil }, tieredPolicies: { _ in tiered }
+    ).run(of: TopicName(topic), only: nil).warnings
+  }
+
+  @Test("warn of a missing start, unless only trimming can explain it", arguments: [false, true], [false, true])
+  func missingStart(hasTrimmed: Bool, isTiered: Bool) async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      let ledger = try await Self.lost([Self.entry(4, names: Self.topic)], api)
+      if hasTrimmed {
+        try await Self.listOffloaded(ledger - 1, api)
+        try await TopicLog.correct(Self.log, dropping: [ledger - 1], moving: [], in: api.metadata)
+      }
+      let warnings = try await Self.warnings(
+        api, tiered: isTiered ? PersistencePolicies(ensemble: 1, writeQuorum: 1, ackQuorum: 1) : nil)
+      let start: String = "4 messages of \(Self.topic) were not found before ledger \(ledger),"
+      #expect(warnings.map { $0.hasPrefix(start) } == (hasTrimmed && !isTiered ? [] : [true]))
+    }
+  }
+
+  @Test("warn of a missing start although newer messages precede them")
+  func missingStartAfterNewerMessages() async throws {
+    try await BookieAdminFixture.run(bookies: 3) { api in
+      try await api.metadata.put("/admin/namespaces/demo/orders", Array("{}".utf8))
+      _ = try await Self.lost([Self.restamped(Self.entry(0, names: Self.topic))], api)
+      #expect(try await api.call("PUT", "/api/v1/ledger/adopt?topic=\(Self.topic)&subscription=newer").status == 200)
+      let ledger = try await Self.lost([Self.entry(1, names: Self.topic)], api)
+      let start: String = "1 message of \(Self.topic) was not found before ledger \(ledger),"
+      #expect(try await Self.warnings(api, tiered: nil).first?.hasPrefix(start) == true)
+    }
+  }
+
+  @Test("cannot vouch for the end of a tiered topic unless all bookies have its newest ledger")
+  func uncheckedEnd() async throws {
+    let topic = try TopicName(Self.topic)
+    let archive = try await ArchiveSearch(nil)
+    let striped = PersistencePolicies(ensemble: 3, writeQuorum: 2, ackQuorum: 2)
+    func found(_ id: LedgerID, entries: Int64, bookies count: Int) -> OrphanSearch.Found {
+      let bookies: [String] = (0..<count).map { "bookie-\($0)" }
+      return OrphanSearch.Found(
+        report: OrphanReport(ledgerId: id, topic: Self.topic, entries: entries, bookies: bookies, hasMetadata: false),
+        orphan: count == 0 ? nil : OrphanedLedger(ledgerID: id, bookies: bookies, lastEntry: entries - 1, key: []))
+    }
+    let (whole, offloaded) = (found(7, entries: 9, bookies: 3), found(8, entries: 9, bookies: 0))
+    let cases: [(all: [OrphanSearch.Found], place: String?)] = [
+      ([], "the ledgers that it lists"), ([whole], nil), ([whole, offloaded], "ledger 8"),
+      ([offloaded, found(9, entries: 1, bookies: 2)], nil), ([found(9, entries: 2, bookies: 2)], "ledger 9"),
+    ]
+    for (all, place) in cases {
+      let warnings = AdoptionTiering(archive: archive, policies: { _ in striped }).endWarnings(of: topic, among: all)
+      #expect(warnings.map { $0.contains("messages after \(place ?? ""),") } == (place == nil ? [] : [true]))
+      #expect(AdoptionTiering(archive: archive, policies: { _ in nil }).endWarnings(of: topic, among: all) == [])
     }
   }
 
@@ -440,8 +533,9 @@ struct OrphanRoutesTests {
         }
       ).run(of: TopicName(Self.topic), only: nil)
       #expect(outcome.ledgers.map(\.entries) == [isCopy ? 4 : 3])
-      #expect(outcome.warnings.count == 2 && outcome.warnings[0].contains("resent \(isCopy ? 2 : 1) of these"))
-      #expect(outcome.warnings.last?.contains("skip the recovered ones") == true)
+      #expect(outcome.warnings.count == (isCopy ? 3 : 2))
+      #expect(outcome.warnings[0].contains("resent \(isCopy ? 2 : 1) of these"))
+      #expect(outcome.warnings[1].contains("skip the recovered ones"))
     }
   }
 
