@@ -14,6 +14,7 @@ package final class FailoverAutomation: Sendable {
   private let reports: (any MeshReporting)?
   private let loop: any EventLoop
   private let audit: CopyAudit
+  private let voidOutput: VoidOutputWatch
   private let voteChanges: ChangeSignal
   private let failbacks: AsyncStream<Standby>
   private let task: NIOLockedValueBox<Task<Void, Never>?> = NIOLockedValueBox(nil)
@@ -22,6 +23,7 @@ package final class FailoverAutomation: Sendable {
   package init(of broker: Broker, reports: (any MeshReporting)?, on loop: any EventLoop) {
     (self.broker, self.reports, self.loop, voteChanges) = (broker, reports, loop, ChangeSignal(on: loop))
     audit = CopyAudit(of: broker, on: loop)
+    voidOutput = VoidOutputWatch(broker, on: loop)
     let orders: AsyncStream<Standby>.Continuation
     (failbacks, orders) = AsyncStream.makeStream()
     broker.linkInbox.register(LinkReadiness.self) { try await ReadinessResponder(broker: broker).receive($0, from: $1) }
@@ -37,7 +39,8 @@ package final class FailoverAutomation: Sendable {
         group.addTask { [audit] in await audit.run() }
         guard !broker.configuration.isWitness else { return }
         group.addTask { [self] in
-          var watch: ReadinessWatch = ReadinessWatch(broker, reports)
+          var watch: ReadinessWatch = ReadinessWatch(broker, reports, voidOutput)
+          defer { voidOutput.stop() }
           await whileVoting(every: .seconds(1)) { await watch.tick() }
         }
         group.addTask { [self] in
@@ -63,7 +66,8 @@ package final class FailoverAutomation: Sendable {
   }
 
   func failBack(_ namespace: NamespaceName, to region: String) async {
-    let move: PlannedMove = PlannedMove(namespace, to: region, .failback, broker, reports)
+    var move: PlannedMove = PlannedMove(namespace, to: region, .failback, broker, reports)
+    move.voidOutput = voidOutput
     do {
       try await move.requireReady()
       try await move.run()

@@ -13,6 +13,8 @@ struct PlannedMove: Sendable {
     case departure(MoveReason)
   }
 
+  /// Only a failback can wait for the repair of a target that shows void transactions.
+  var voidOutput: VoidOutputWatch?
   private let namespace: NamespaceName
   private let target: String
   private let kind: Kind
@@ -39,7 +41,7 @@ struct PlannedMove: Sendable {
     let state: FailoverState = try survey.check(to: target, isForced: false)
     let mesh: Readiness.Mesh = Readiness.Mesh([await reports?.reports()].compactMap { $0 })
     var inquiry: ReadinessInquiry = ReadinessInquiry(
-      namespace: namespace, target: target, broker: broker, isRoutine: false)
+      namespace: namespace, target: target, broker: broker, isRoutine: false, voidOutput: voidOutput)
     if kind == .migration || kind == .failback { inquiry.schemaTimeout = .seconds(120) }
     let readiness: Readiness = try await inquiry.run(facts(), survey, in: mesh).readiness
     try requireNoProblem(in: readiness)

@@ -276,7 +276,7 @@ def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, conn
         assert client.receive_until(reader, b"plain") == []
         assert client.visible(topic) == [b"whole", b"plain"]
 
-    assert "us missed a forced failover" in sites.run("failover", "plan", ORDERS, "--to=us", code=None)
+    assert "us would deliver the output of 1 transaction" in sites.run("failover", "plan", ORDERS, "--to=us", code=1)
 
     # Only `us` shows the transaction, and it is the only source.
     client.close()

@@ -11,12 +11,12 @@ import Testing
   private func findings(
     _ topics: [[Part]?], capable: [String] = ["us", "eu"], lost: [String] = [],
     quorum: ReplicationQuorum? = ReplicationQuorum(regions: 2),
-    crossing: FailoverFacts.Crossing? = nil, home: NamespaceHome = NamespaceHome()
+    crossing: FailoverFacts.Crossing? = nil
   ) -> [Finding]? {
     var survey = FailoverSurvey()
     for name in ["us", "eu"] {
       var state = FailoverState(
-        namespace: "public/default", region: name, home: home, address: BrokerAddress(ClusterData()),
+        namespace: "public/default", region: name, home: NamespaceHome(), address: BrokerAddress(ClusterData()),
         destinations: [])
       state.hasTransactions = capable.contains(name) ? true : nil
       survey.states[name] = state
@@ -35,21 +35,30 @@ import Testing
     ).findings
   }
 
-  @Test func aTargetThatMissedAForcedFailoverCanHaveVoidOutput() {
-    func codes(lost: Set<String>, isLossless: Bool = false, _ topic: [Part]? = []) -> [Finding.Code]? {
+  @Test func onlyARegionThatAFailoverMayHaveLeftBehindIsReadForVoidOutput() {
+    func isRead(_ region: String, lost: Set<String>, isLossless: Bool = false, wasForced: Bool = true) -> Bool {
       let address = BrokerAddress(ClusterData())
       var home = NamespaceHome().activating("eu", at: address, nowMs: 1)
         .activating("us", at: address, lost: lost, nowMs: 2)
       if isLossless { home.takeover?.losslessIn = "1" }
-      let found = findings([topic], home: home)
-      #expect(found?.atLeast(.warning).first == nil)
-      return found?.map(\.code)
+      var state = FailoverState(
+        namespace: "public/default", region: region, home: home, address: address, destinations: [])
+      (state.hasTransactions, state.mayHaveVoidOutput) = (true, wasForced ? true : nil)
+      return VoidOutput.isPossible(in: state, home)
     }
-    #expect(codes(lost: ["eu"]) == [.voidTransactions])
-    #expect(codes(lost: ["ap"]) == [])
-    #expect(codes(lost: []) == [])
-    #expect(codes(lost: ["eu"], isLossless: true) == [])
-    #expect(codes(lost: ["eu"], nil) == nil)
+    #expect(isRead("eu", lost: ["eu"]) && isRead("eu", lost: ["eu"], wasForced: false))
+    #expect(isRead("ap", lost: ["eu"]) && isRead("ap", lost: []))
+    #expect(!isRead("us", lost: ["eu"]) && !isRead("ap", lost: [], wasForced: false))
+    #expect(!isRead("eu", lost: []) && !isRead("eu", lost: ["eu"], isLossless: true))
+  }
+
+  @Test(arguments: [false, true]) func voidOutputStopsOnlyAPlannedFailover(isForced: Bool) throws {
+    var output = VoidOutput(active: "us")
+    (output.void, output.topics) = (["0:1"], [try TopicName("persistent://public/default/t")])
+    var readiness = Readiness(.publicDefault, to: "eu", isForced: isForced)
+    readiness.voidOutput = output
+    #expect(readiness.findings.map(\.severity) == [isForced ? .warning : .critical])
+    #expect(readiness.findings[0].remedy.contains("refill persistent://public/default/t --region eu --replace"))
   }
 
   @Test func aNamespaceWithoutTransactionsGetsNoCheck() {

@@ -9,9 +9,9 @@ struct FailoverPlanCommand: AsyncParsableCommand {
     discussion: """
       Prints the messages that the target does not have yet, in seconds, messages and
       bytes. Checks grants, subscriptions, history, retention, links, the replication
-      quorum and open transactions, and connects to the address that clients would be sent
-      to. Says whether message IDs will be kept. Lists what it checked and what it could not
-      check. Changes nothing.
+      quorum, and open and void transactions, and connects to the address that clients would
+      be sent to. Says whether message IDs will be kept. Lists what it checked and what it
+      could not check. Changes nothing.
 
       Exits 1 if it finds a problem. With --strict, it also exits 1 for any warning;
       with --as, for a warning about the address, the credentials or a failed check.

@@ -26,12 +26,17 @@ enum ReadinessCall: Codable, Sendable {
     var refusedClients: [String] = []
     var missingGrants: [String] = []
     var refusedCredentials: [String]?
+    /// Whether it knows `topics` and `examine`, which 0.4.0 must not be sent.
+    var examinesTopics: Bool?
   }
 
   case inspect(question: Question)
   case schemas(after: TopicName?)
   /// So many clients are about to leave the sender.
   case expect(clients: ClientCount, epoch: Int)
+  case topics(after: TopicName?)
+  /// Only steps that read what a topic says about transactions.
+  case examine(steps: [RefillStep])
 
   /// Nil if the region's release does not know the call.
   func send<Value: Decodable>(to region: String, about namespace: NamespaceName, from broker: Broker) async throws

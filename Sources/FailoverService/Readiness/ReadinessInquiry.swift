@@ -24,6 +24,8 @@ struct ReadinessInquiry: Sendable {
   let isRoutine: Bool
   /// After this time, the schemas count as not checked.
   var schemaTimeout: TimeAmount = .seconds(4)
+  /// Nil if void transactions must not stop the move.
+  var voidOutput: VoidOutputWatch?
 
   /// - Parameters:
   ///   - facts: of this region.
@@ -53,14 +55,19 @@ struct ReadinessInquiry: Sendable {
     readiness.topics = [local: facts, target: answer.facts]
     readiness.add(.refusals(clients: answer.refusedClients, grants: answer.missingGrants), of: local)
     readiness.add(.credentials(refused: answer.refusedCredentials ?? []), of: local)
+    var unchecked: [String] = []
+    if let result = voidOutput?.result(for: Standby(namespace: namespace, region: target), answer) {
+      (readiness.voidOutput, unchecked) = (result.output, result.unchecked)
+    }
 
     do {
       let found: SchemaComparison = try await withTimeout(schemaTimeout) { try await compareSchemas() }
       readiness.schemas = found.differences
-      return (readiness, found.isPartial ? ["the schemas beyond the first \(Self.routineSchemas) topics"] : [])
+      if found.isPartial { unchecked.append("the schemas beyond the first \(Self.routineSchemas) topics") }
     } catch {
-      return (readiness, ["the schemas of \(target): \("\(error)".prefix(200))"])
+      unchecked.append("the schemas of \(target): \("\(error)".prefix(200))")
     }
+    return (readiness, unchecked)
   }
 
   private func compareSchemas() async throws -> SchemaComparison {

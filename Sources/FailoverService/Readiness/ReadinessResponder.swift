@@ -35,10 +35,23 @@ struct ReadinessResponder: Sendable {
       let present: ClientCount = try await arrivals.clients(of: namespace, minimumAgeMs: 0).connected
       try await arrivals.expect(ClientMove(epoch: epoch, left: left, present: present), in: namespace)
       body = try PolicyJSON.encode(true)
+    case .topics(let after):
+      guard home.region == sender.region else { throw Self.notActive(sender.region, in: namespace) }
+      body = try PolicyJSON.encode(await broker.refill.refillTopics(in: namespace, after: after))
+    case .examine(let steps):
+      guard home.region == sender.region else { throw Self.notActive(sender.region, in: namespace) }
+      guard steps.allSatisfy({ if case .examine = $0.action { true } else { false } }) else {
+        throw BrokerError(.notAllowed, "A link may examine topics, but not refill them")
+      }
+      body = try PolicyJSON.encode(await broker.refill.perform(steps, in: namespace))
     }
     var reply: LinkReadiness = LinkReadiness()
     (reply.namespace, reply.body) = (message.namespace, Data(body))
     return reply
+  }
+
+  private static func notActive(_ region: String, in namespace: NamespaceName) -> BrokerError {
+    BrokerError(.notAllowed, "Region \(region) is not the active region of \(namespace)")
   }
 
   private func answer(_ question: ReadinessCall.Question, about namespace: NamespaceName) async throws
@@ -51,6 +64,7 @@ struct ReadinessResponder: Sendable {
     var answer: ReadinessCall.Answer = ReadinessCall.Answer(
       state: state, facts: await TopicGlance(at: [own]).facts(around: broker)[0], quorum: policies.replicationQuorum,
       refill: policies.refill)
+    answer.examinesTopics = true
     if question.testsStorage { answer.facts.storageProblem = await broker.failover.testStorage() }
     let access: AccessConfiguration = broker.configuration.doorkeeper.settings
     let tenant: TenantInfo? = broker.policies.cachedTenant(namespace.tenant)

@@ -6,7 +6,7 @@ import Failover
 import MeshHealth
 
 /// Keeps checking the standbys of the namespaces that this region holds, because nobody reads a plan before an election. Only the
-/// elector's broker does anything, and no topic is loaded.
+/// elector's broker does anything, and only the ``VoidOutputWatch`` loads topics.
 struct ReadinessWatch {
   private enum Outcome {
     case checked([Finding], unchecked: [String])
@@ -15,10 +15,13 @@ struct ReadinessWatch {
 
   private let broker: Broker
   private let reports: (any MeshReporting)?
+  private let voidOutput: VoidOutputWatch
   private var verdicts: [Standby: StandbyVerdict] = [:]
   private var last: (terms: [NamespaceName: Term], policies: UInt64, at: NIODeadline)?
 
-  init(_ broker: Broker, _ reports: (any MeshReporting)?) { (self.broker, self.reports) = (broker, reports) }
+  init(_ broker: Broker, _ reports: (any MeshReporting)?, _ voidOutput: VoidOutputWatch) {
+    (self.broker, self.reports, self.voidOutput) = (broker, reports, voidOutput)
+  }
 
   /// Call it every second.
   mutating func tick() async {
@@ -64,10 +67,10 @@ struct ReadinessWatch {
     guard !standbys.isEmpty else { return [] }
     let mesh: Readiness.Mesh = Readiness.Mesh([await reports?.recentReports()].compactMap { $0 })
     let facts: [FailoverFacts] = await TopicGlance(at: standbys).facts(around: broker)
-    return await Array(zip(standbys, facts)).concurrentMap(atOnce: 32) { [broker] standby, facts in
+    return await Array(zip(standbys, facts)).concurrentMap(atOnce: 32) { [broker, voidOutput] standby, facts in
       guard !broker.leases.isSilent(standby.region) else { return .failed("it does not answer", local: nil) }
       do {
-        return try await withTimeout(.seconds(10)) { try await Self.check(standby, facts, mesh, broker) }
+        return try await withTimeout(.seconds(10)) { try await Self.check(standby, facts, mesh, broker, voidOutput) }
       } catch {
         var readiness: Readiness = Readiness(standby.namespace, to: standby.region, in: mesh)
         readiness.add(.topics(facts), of: broker.policies.localCluster)
@@ -77,13 +80,13 @@ struct ReadinessWatch {
     }
   }
 
-  private static func check(_ standby: Standby, _ facts: FailoverFacts, _ mesh: Readiness.Mesh, _ broker: Broker)
-    async throws -> Outcome
-  {
+  private static func check(
+    _ standby: Standby, _ facts: FailoverFacts, _ mesh: Readiness.Mesh, _ broker: Broker, _ voidOutput: VoidOutputWatch
+  ) async throws -> Outcome {
     var survey: FailoverSurvey = FailoverSurvey()
     survey.states[broker.policies.localCluster] = try await broker.failover.state(of: standby.namespace)
     let inquiry: ReadinessInquiry = ReadinessInquiry(
-      namespace: standby.namespace, target: standby.region, broker: broker, isRoutine: true)
+      namespace: standby.namespace, target: standby.region, broker: broker, isRoutine: true, voidOutput: voidOutput)
     var result: (readiness: Readiness, unchecked: [String]) = try await inquiry.run(facts, survey, in: mesh)
     result.readiness.isUnattended = true
     return .checked(result.readiness.findings, unchecked: result.unchecked)

@@ -6,11 +6,11 @@ struct StandbyVerdict: Sendable {
   /// Health has its own findings about links, storage, addresses and lost messages.
   private static let shown: Set<Finding.Code> = [
     .missingGrant, .unreplicatedTopic, .unreplicatedSubscription, .wouldSkip, .staleSubscription, .noTransactions,
-    .schemas, .rolledBack, .refusedCredentials, .doubt, .clientLibrary, .heldProducers,
+    .schemas, .rolledBack, .refusedCredentials, .doubt, .clientLibrary, .heldProducers, .voidTransactions,
   ]
   /// What only the standby's answer can show.
   private static let remote: Set<Finding.Code> = [
-    .missingGrant, .noTransactions, .schemas, .rolledBack, .doubt, .heldProducers,
+    .missingGrant, .noTransactions, .schemas, .rolledBack, .doubt, .heldProducers, .voidTransactions,
   ]
   /// Findings travel in each region's report, which has a size limit.
   private static let longestItem: Int = 200

@@ -53,6 +53,7 @@ package struct Readiness: Sendable {
   /// The topics of each region that answered, for their transactions.
   package var topics: [String: FailoverFacts] = [:]
   package var schemas: [SchemaDifference] = []
+  package var voidOutput: VoidOutput?
   /// Whether brokers decide without an operator. What was exempted on purpose, or could not be checked, then stops nothing.
   package var isUnattended: Bool = false
   /// Whether the active region gives the namespace up. One client without a grant must not keep the others there.
@@ -84,13 +85,32 @@ package struct Readiness: Sendable {
       ).findings
     }
     // Nothing here can stop a forced failover, whose clients are already down.
-    let fitness: [Finding] = (TargetFitness(self).findings + LibraryCheck(self).findings + (transactions ?? [])).map {
-      isForced ? $0.rated(min($0.severity, .warning)) : $0
-    }
+    let flaws: [Finding] = TargetFitness(self).findings + LibraryCheck(self).findings + voidFindings
+    let fitness: [Finding] = (flaws + (transactions ?? [])).map { isForced ? $0.rated(min($0.severity, .warning)) : $0 }
     return (missing + FailoverChecks(self).findings + fitness).worstFirst
   }
 
   package var problems: [Finding] { findings.atLeast(.critical) }
+
+  private var voidFindings: [Finding] {
+    guard let output = voidOutput else { return [] }
+    let topics: [String] = output.topics.map(\.description)
+    let count: String = Humanize.counted(output.void.count, "transaction")
+    return [
+      finding(
+        .critical, .voidTransactions,
+        "\(to) would deliver the output of \(count) that a forced failover voided in \(output.active)", items: topics,
+        remedy: "Save that output if you need it, with `meridian failover divergence \(namespace) --export FILE`. "
+          + "Then run \(RepairCommand.replacing(topics, in: to))."),
+      finding(
+        .critical, .voidTransactions, "\(to) has committed transactions that \(output.active) may still void",
+        items: output.undecided, remedy: "Wait a few seconds for the verdicts, and repeat the command."),
+      finding(
+        .notice, .voidTransactions,
+        "\(to) shows commits from before a forced failover whose verdicts \(output.active) no longer has",
+        items: output.unknown, remedy: "If they were void, consumers can get their output twice."),
+    ].compactMap { $0 }
+  }
 
   /// Once replication has recreated a deleted topic, its watermark looks complete to the audit.
   private func deletions(unlessAcceptedIn gaps: [Finding]) -> [Finding] {

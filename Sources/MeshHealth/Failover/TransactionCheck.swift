@@ -40,7 +40,7 @@ struct TransactionCheck: Sendable {
         voided, .warning, "would be voided by \(target)", remedy: "Their commits fail, so clients must repeat them."),
       finding(adopted, .notice, "would be adopted by \(target), where clients can commit or abort them"),
     ]
-    return [incapableTarget, crossing, missedTakeover].compactMap { $0 } + (open + [missingQuorum]).compactMap { $0 }
+    return [incapableTarget, crossing].compactMap { $0 } + (open + [missingQuorum]).compactMap { $0 }
   }
 
   private var incapableTarget: Finding? {
@@ -51,20 +51,6 @@ struct TransactionCheck: Sendable {
     return Finding(
       .noTransactions, .critical, of: subject, "the namespace uses transactions, and \(target) would refuse them",
       remedy: "Upgrade the brokers of \(target) if necessary, and set transactionCoordinatorEnabled=true there.")
-  }
-
-  /// A region that a forced failover left behind keeps the commits that it had applied. It is only a notice, because
-  /// no message is compared: a warning would still stop a strict run after the repair.
-  private var missedTakeover: Finding? {
-    guard survey.home.takeover?.regions.contains(target) == true, !survey.home.isLosslessElection(from: target) else {
-      return nil
-    }
-    return Finding(
-      .voidTransactions, .notice, of: subject,
-      "\(target) missed a forced failover, so it can deliver the output of transactions that the failover voided",
-      remedy:
-        "The plan does not check that. Run `meridian verify \(namespace)`, and replace the topics that differ in "
-        + "every region that missed it: see docs/guides/rebuild-a-region.md#refill-one-topic")
   }
 
   private var missingQuorum: Finding? {

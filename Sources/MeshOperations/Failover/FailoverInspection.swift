@@ -13,7 +13,7 @@ struct FailoverInspection: Sendable {
   private static let checks: [(subject: String, run: Check)] = [
     ("failover epochs", EpochCheck.check),
     ("schemas", SchemaCheck.check),
-
+    (VoidOutputCheck.subject, VoidOutputCheck.check),
     ("compacted topics", TableCheck.check),
     ("the client address", ClientAddressCheck.check),
     ("the source of the client address", ClientAddressCheck.recordedAddress),

@@ -111,6 +111,46 @@ import Transactions
     try await mesh.rebuild(name) { ($0.refill, $0.home) = (order, home) }
   }
 
+  // MARK: Failbacks
+
+  private func voidOutput(in standby: String, _ mesh: GeoMesh) async throws -> VoidOutput {
+    try await VoidOutput(
+      of: mesh.namespace, in: (standby, mesh[standby].broker.refill), active: ("eu", mesh["eu"].broker.refill))
+  }
+
+  @Test(arguments: Divergence.allCases) func voidOutputIsFoundUntilItIsReplaced(divergence: Divergence) async throws {
+    try await withMesh { mesh in
+      let id = try await diverge(mesh, divergence)
+      let found = try await voidOutput(in: "us", mesh)
+      #expect(found.void == ["\(id)"] && found.topics == [a, b] && found.unknown == [])
+      guard divergence == .delivered else { return }
+      try await mesh.refill("us", topic: b, replaces: true)
+      #expect(try await voidOutput(in: "us", mesh) == VoidOutput(active: "eu"))
+    }
+  }
+
+  @Test func aStandbyThatTheFailoverMissedHasVoidOutput() async throws {
+    try await withMesh(GeoMesh.triangle) { mesh in
+      try await transact("kept", in: mesh["us"])
+      for region in mesh.regions { await expect(["kept-0"], in: region) }
+      try await mesh.cut("us", "eu")
+      let id = try await transact("void", in: mesh["us"])
+      await expect(["kept-0", "void-0"], in: mesh["ap"])
+      for name in ["us", "ap"] { try await mesh.kill(name) }
+      try await failOver(mesh, to: "eu", isForced: true)
+      try await mesh.restart("ap")
+      await eventually { mesh["ap"].broker.resolver.home(of: mesh.namespace).region == "eu" }
+      #expect(try await voidOutput(in: "ap", mesh).void == ["\(id)"])
+    }
+  }
+
+  @Test func aStandbyThatFollowsTheVerdictHasNoVoidOutput() async throws {
+    try await withMesh(GeoMesh.triangle) { mesh in
+      try await diverge(mesh)
+      #expect(try await voidOutput(in: "ap", mesh) == VoidOutput(active: "eu"))
+    }
+  }
+
   // MARK: Refills
 
   @Test(arguments: Divergence.allCases) func aPlanFindsTheVerdictWhateverBecameOfTheLateEntries(divergence: Divergence)

@@ -100,7 +100,13 @@ final class StoryOperator: @unchecked Sendable {
       var operation: FailoverOperation = try await failover(to: target, regions)
       (operation.isForced, operation.messageIDs) = (isForced, messageIDs)
       let plan: FailoverPlan = try await operation.plan()
-      if let problem = plan.findings.first(where: { $0.severity == .critical }) {
+      // The `Reckoning` judges what the target then does with its void output.
+      if let void = plan.findings.first(where: \.isVoidOutput) {
+        stage.note("OPERATOR accepts: \(void.lines)")
+        stage.tally.note("accepted void output")
+        operation.ignoresProblems = true
+      }
+      if let problem = plan.findings.first(where: { $0.severity == .critical && !$0.isVoidOutput }) {
         onFailoverOutput(problem.lines)
         throw Violation("\(problem.lines)")
       }
@@ -269,4 +275,8 @@ final class StoryOperator: @unchecked Sendable {
     for name in members { clients.append(try await regions.region(name)) }
     return clients
   }
+}
+
+extension Finding {
+  fileprivate var isVoidOutput: Bool { code == .voidTransactions && text.contains("would deliver the output") }
 }

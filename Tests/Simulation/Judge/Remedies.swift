@@ -112,6 +112,10 @@ final class Remedies: @unchecked Sendable {
         finding.items.first { $0.contains("of \(topic):") && $0.contains("ledger is missing") }
           .map { .dropTrimmed(topic, $0.contains("failed to prepare") ? region : target) }
       }
+    case _ where says("would deliver the output"):
+      return sites.members.filter { says("--region \($0) ") }.flatMap { standby in
+        workload.topics.filter { says("refill \($0.partitionedTopic) ") }.map { .replace($0.partitionedTopic, standby) }
+      }
     case _ where says("Start it empty"): return sites.members.filter { says("\($0) was restored") }.map(Remedy.rebuild)
     case _ where says("auto disable"): return [.restartElections]
     case _ where says("auto enable"): return [.enableElections]

@@ -10,6 +10,8 @@ struct VerdictInquiry: Sendable {
   let sites: [String: any RefillSite]
   let plan: RefillPlan
 
+  private var reader: EvidenceReader { EvidenceReader(namespace: namespace, sites: sites) }
+
   func run() async throws -> RefillVerdicts {
     var verdicts: RefillVerdicts = RefillVerdicts(in: plan.stored)
     let copies: [RefillTopic] = plan.topics.flatMap { Array($0.sources.values) + [$0.target].compactMap { $0 } }
@@ -41,14 +43,14 @@ struct VerdictInquiry: Sendable {
 
   private func decide(_ verdicts: inout RefillVerdicts, in regions: [String], active: String?) async throws {
     var evidence: Evidence = [:]
-    for region in regions { evidence[region] = try await topics(in: region) }
-    try await ask(&evidence) { _, _ in .standing }
+    for region in regions { evidence[region] = try await reader.topics(in: region) }
+    try await reader.ask(&evidence) { _, _ in .standing }
     let all: [TransactionEvidence.Standing] = evidence.values.flatMap(\.values).map(\.standing)
     guard all.contains(where: { $0.followsForcedFailover || $0.hasSkips }) else { return }
 
     let judge: [TopicName: TransactionEvidence]? = active.flatMap { sites[$0] == nil ? nil : evidence[$0] ?? [:] }
     let isBlank: Bool = judge?.values.contains(where: \.standing.hasTransactions) == false
-    try await ask(&evidence) { topic, copy in
+    try await reader.ask(&evidence) { topic, copy in
       var standing: TransactionEvidence.Standing? = judge.map { $0[topic]?.standing ?? .init() }
       // A rebuilt active region has lost its verdicts, as if it had trimmed everything.
       if active == plan.order.region, isBlank || copy.standing.unjudgedAtMs != nil {
@@ -66,7 +68,7 @@ struct VerdictInquiry: Sendable {
     let excess: FailoverError = FailoverError(
       .refused, "\(ids.count) transactions may be void, which is more than a refill can list")
     guard suspects.fits else { throw excess }
-    try await ask(&evidence) { $1.standing.hasTransactions ? .outcomes(of: suspects) : nil }
+    try await reader.ask(&evidence) { $1.standing.hasTransactions ? .outcomes(of: suspects) : nil }
 
     let emptied: [TopicName] = plan.topics.filter { plan.replaces || $0.target?.isUnused != false }.map(\.name)
     let covered: [TopicName] = plan.topics.map(\.name)
@@ -98,34 +100,6 @@ struct VerdictInquiry: Sendable {
     return zip(steps, answers).compactMap { step, answer in
       guard let inputs = answer.evidence?.inputs, !inputs.isEmpty else { return nil }
       return RefillStep(step.topic, .keepInputs(order: plan.order.id, inputs: inputs, from: region))
-    }
-  }
-
-  private func topics(in region: String) async throws -> [TopicName: TransactionEvidence] {
-    var (all, page): ([TopicName: TransactionEvidence], [TopicName]) = ([:], [])
-    repeat {
-      page = try await sites[region]?.refillTopics(in: namespace, after: page.last).stored ?? []
-      for topic in page { all[topic] = TransactionEvidence() }
-    } while page.count == RefillListing.pageSize
-    return all
-  }
-
-  /// Adds every page of each copy's answer.
-  private func ask(
-    _ evidence: inout Evidence, _ question: (TopicName, TransactionEvidence) -> TransactionEvidence.Question?
-  ) async throws {
-    for (region, copies) in evidence.sorted(by: { $0.key < $1.key }) {
-      var steps: [RefillStep] = copies.sorted { $0.key < $1.key }.compactMap { topic, copy in
-        question(topic, copy).map { RefillStep(topic, .examine(question: $0, after: .earliest)) }
-      }
-      while !steps.isEmpty {
-        let answers: [RefillAnswer] = try await sites[region]?.require(steps, in: namespace, of: region) ?? []
-        for (step, answer) in zip(exchange(&steps, with: []), answers) {
-          guard let page = answer.evidence, case .examine(let asked, _) = step.action else { continue }
-          evidence[region]?[step.topic]?.add(page: page)
-          if let next = page.next { steps.append(RefillStep(step.topic, .examine(question: asked, after: next))) }
-        }
-      }
     }
   }
 }

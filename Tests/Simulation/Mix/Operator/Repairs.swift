@@ -145,6 +145,13 @@ final class Repairs: @unchecked Sendable {
       try await run(request, in: region)
       let senders: [String] = exchange(&request.omitted, with: [])
       for sender in senders { try await run(request, in: sender) }
+    } catch let error where "\(error)".contains("keep their inputs acknowledged") {
+      for input in workload.topics where "\(error)".contains("\(input)") {
+        var first: RefillRequest = request
+        first.topic = input.partitionedTopic
+        try await run(first, in: region)
+      }
+      try await run(request, in: region)
     } catch let error where "\(error)".contains("each have some that the other lacks") {
       request.options.allowsLoss = true
       try await run(request, in: region, hasSavedCopy: true)
