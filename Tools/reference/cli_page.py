@@ -78,7 +78,7 @@ def row(parameter: Record) -> list[str]:
         description.append(f"Values: {codes(parameter['values'])}.")
     if parameter.get("defaultValue"):
         description.append(f"Default: {code(parameter['defaultValue'])}.")
-    if parameter["names"] and parameter["isRepeating"]:
+    if parameter["names"] and parameter["isRepeating"] and "Can be repeated" not in " ".join(description):
         description.append("Can be repeated.")
     return [code(f"{', '.join(parameter['names'])} {value(parameter)}".strip()), " ".join(description)]
 
