@@ -322,6 +322,8 @@ def test_adoption_says_that_the_last_object_may_be_missing(tmp_path, count):
 
         with missing_object(tmp_path, last):
             printed = " ".join(cli(region, "ledgers", "adopt", topic, code=0 if earlier else 1).split())
+        # Only the output of a failed command includes standard error.
+        assert earlier or "If you set an offload policy after the backup" in printed
         assert f"{UNCHECKED} {f'ledger {earlier[-1]}' if earlier else 'the ledgers that it lists'}," in printed
 
 

@@ -120,6 +120,12 @@ enum OrphanVerbs {
     }
 
     func run() async throws {
+      // The restored metadata does not show that a newer policy existed.
+      if !options.json {
+        Output.note(
+          "Note: an offloaded ledger is found only if its object exists. If you set an offload policy after the backup, "
+            + "set it again and repeat this command.\n")
+      }
       try await options.withSession("Checking the ledgers", timeout: .seconds(24 * 3600)) { session in
         var query = [("topic", topic.name), ("subscription", subscription), ("dry_run", "\(dryRun)")]
         if allowLoss { query.append(("allow_loss", "true")) }
