@@ -40,7 +40,7 @@ package final class FailoverAutomation: Sendable {
         guard !broker.configuration.isWitness else { return }
         group.addTask { [self] in
           var watch: ReadinessWatch = ReadinessWatch(broker, reports, voidOutput)
-          defer { voidOutput.stop() }
+          defer { voidOutput.keep(only: []) }
           await whileVoting(every: .seconds(1)) { await watch.tick() }
         }
         group.addTask { [self] in

@@ -65,6 +65,19 @@ def test_a_failback_refuses_only_a_region_with_void_output(sites, connect, misse
     assert client.receive(client.subscribe(INPUTS)).payload == b"input"
 
 
+def test_a_release_warns_of_a_region_that_missed_a_forced_failover(sites):  # noqa: F811
+    us, _ = sites.all
+    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
+    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    assert "missed a forced failover" not in cli(sites, f"failover release {ORDERS}")
+    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    us.kill()
+    cli(sites, f"failover run {ORDERS} --to=eu --force --yes --timeout=3s")
+    us.start()
+    released = eventually(lambda: cli(sites, f"failover release {ORDERS}"), 60, every=0.5)
+    assert "us missed a forced failover" in released and "--region us --replace" in released
+
+
 def test_health_reports_a_standby_with_void_output(tmp_path):
     with Voters(tmp_path, transactionCoordinatorEnabled="true") as voters, AutoDrill(voters, "void", None) as drill:
         drill.enable("--allow-loss")

@@ -56,7 +56,10 @@ struct ReadinessInquiry: Sendable {
     readiness.add(.refusals(clients: answer.refusedClients, grants: answer.missingGrants), of: local)
     readiness.add(.credentials(refused: answer.refusedCredentials ?? []), of: local)
     var unchecked: [String] = []
-    if let result = voidOutput?.result(for: Standby(namespace: namespace, region: target), answer) {
+    let standby: Standby = Standby(namespace: namespace, region: target)
+    if !isRoutine {
+      readiness.voidOutput = try await voidOutput?.currentResult(for: standby, answer)
+    } else if let result = voidOutput?.result(for: standby, answer) {
       (readiness.voidOutput, unchecked) = (result.output, result.unchecked)
     }
 

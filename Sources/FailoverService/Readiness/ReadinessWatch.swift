@@ -37,6 +37,7 @@ struct ReadinessWatch {
     let standbys: [Standby] = held.flatMap { namespace, mandate in
       mandate.policy.regions.filter { $0 != mandate.holder }.map { Standby(namespace: namespace, region: $0) }
     }.sorted()
+    voidOutput.keep(only: Set(standbys))
     let before: [Standby: StandbyVerdict] = exchange(&verdicts, with: [:])
     for (standby, outcome) in zip(standbys, await check(standbys)) {
       var verdict: StandbyVerdict = before[standby] ?? StandbyVerdict(of: standby.region)

@@ -19,6 +19,9 @@ final class VoidOutputWatch: Sendable {
 
   /// The time that the active region gets for its verdicts.
   private static let judging: TimeAmount = .seconds(30)
+  /// The limit of one comparison, and the pause after one that is unlikely to end differently soon.
+  private static let patience: TimeAmount = .minutes(10)
+  private static let mostAtOnce: Int = 4
 
   private let broker: Broker
   private let loop: any EventLoop
@@ -43,7 +46,7 @@ final class VoidOutputWatch: Sendable {
       var check: Check = all[standby] ?? Check(epoch: home.epoch)
       let revision: Int64? = answer.state.copy?.revision
       if check.task == nil, answer.state.home.epoch == home.epoch, answer.refill == nil,
-        check.revision != revision || .now() >= check.due
+        check.revision != revision || .now() >= check.due, all.values.count(where: { $0.task != nil }) < Self.mostAtOnce
       {
         check.revision = revision
         check.task = Task(on: loop) { await self.run(standby, in: home.epoch) }
@@ -55,26 +58,45 @@ final class VoidOutputWatch: Sendable {
     return (check.output, reason.map { ["\(subject): \($0)"] } ?? [])
   }
 
-  func stop() { for check in checks.withLockedValue({ exchange(&$0, with: [:]) }).values { check.task?.cancel() } }
+  /// For a move, which must not rely on a comparison that has failed or is not finished. Nil if there is nothing to compare.
+  func currentResult(for standby: Standby, _ answer: ReadinessCall.Answer) async throws -> VoidOutput? {
+    guard answer.examinesTopics == true,
+      VoidOutput.isPossible(in: answer.state, broker.resolver.home(of: standby.namespace))
+    else { return nil }
+    return try await compare(standby)
+  }
+
+  /// Forgets all other standbys.
+  func keep(only standbys: Set<Standby>) {
+    checks.withLockedValue { all in
+      for standby in Set(all.keys).subtracting(standbys).sorted() { all.removeValue(forKey: standby)?.task?.cancel() }
+    }
+  }
+
+  private func compare(_ standby: Standby) async throws -> VoidOutput {
+    try await withTimeout(Self.patience) { [broker] in
+      try await VoidOutput(
+        of: standby.namespace, in: (standby.region, ExaminedRegion(region: standby.region, broker: broker)),
+        active: (broker.policies.localCluster, broker.refill))
+    }
+  }
 
   private func run(_ standby: Standby, in epoch: Int) async {
     let begun: NIODeadline = .now()
     var (output, failure): (VoidOutput?, String?) = (nil, nil)
     do {
-      output = try await VoidOutput(
-        of: standby.namespace, in: (standby.region, ExaminedRegion(region: standby.region, broker: broker)),
-        active: (broker.policies.localCluster, broker.refill))
+      output = try await compare(standby)
     } catch {
       failure = String("\(error)".prefix(200))
     }
     checks.withLockedValue { all in
       guard var check = all[standby], check.epoch == epoch, !Task.isCancelled else { return }
       (check.task, check.output, check.failure) = (nil, output ?? check.output, failure)
-      if failure != nil || begun < check.firstSeen + Self.judging {
+      if begun < check.firstSeen + (failure == nil ? Self.judging : Self.patience) {
         check.due = .now() + Self.judging
       } else {
         // Retention can remove the output.
-        check.due = output?.void.isEmpty == true ? .distantFuture : .now() + .minutes(10)
+        check.due = output?.void.isEmpty == true ? .distantFuture : .now() + Self.patience
       }
       all[standby] = check
     }

@@ -74,6 +74,10 @@ package struct HomeOperation: MeshOperation {
       case .endHold(let discarding): try await coordinator.endHold(discarding: discarding)
       }
     var result: FailoverResult = FailoverResult(namespace, outcome)
+    if case .release = change {
+      let warnings: [Finding] = VoidOutputCheck.warnings(ofReleasing: namespace, plan.survey)
+      if !warnings.isEmpty { result.findings = warnings }
+    }
     if plan.survey.home.series != nil, outcome.home.series == nil {
       result.messageIDs = MessageIDReport(
         SeriesRules(outcome.home).present, choice: outcome.home.messageIDs, of: namespace,

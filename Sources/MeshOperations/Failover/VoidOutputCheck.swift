@@ -11,10 +11,13 @@ enum VoidOutputCheck {
   private enum CutCommits { case absent, present, unknown }
 
   static let subject: String = "void transactions"
-  /// A coordinator lists 1,000, so a longer list may be incomplete.
   private static let mostLookups: Int = 500
+  /// Less than the day for which a coordinator keeps an outcome.
+  private static let outcomesKeptMs: Int64 = 20 * 3_600_000
 
   static func check(_ plan: FailoverInspection) async throws -> [PlanCheck] {
+    // Within the inspection's own limit, whose failure is only a warning.
+    let deadline: NIODeadline = .now() + .seconds(plan.isForced ? 3 : 50)
     let (home, target): (NamespaceHome, String) = (plan.survey.home, plan.target.name)
     guard let name = home.region, let state = plan.survey.states[target], VoidOutput.isPossible(in: state, home) else {
       return []
@@ -34,15 +37,15 @@ enum VoidOutputCheck {
 
     var readiness: Readiness = Readiness(plan.namespace, to: target)
     do {
-      // Within the inspection's own limit, whose failure is only a warning.
-      readiness.voidOutput = try await withTimeout(.seconds(plan.isForced ? 3 : 45), on: plan.group.any()) {
+      readiness.voidOutput = try await withTimeout(max(.zero, deadline - .now()), on: plan.group.any()) {
         try await VoidOutput(of: plan.namespace, in: (target, plan.target.client), active: (name, active), open: open)
       }
     } catch {
       let failure: Finding = plan.finding(
         .voidTransactions, commits == .present ? .critical : .warning,
         "failed to check whether \(target) shows transactions that a forced failover voided in \(name)",
-        items: ["\(error)"], remedy: verifyRemedy(plan) + (commits == .present ? " Then add --ignore-problems." : ""))
+        items: ["\(error)"],
+        remedy: verifyRemedy(plan.namespace, target) + (commits == .present ? " Then add --ignore-problems." : ""))
       return [.unchecked(subject, because: "the check failed", [failure])]
     }
     guard readiness.voidOutput?.unknown.isEmpty == false else { return [.checked(subject, readiness.findings)] }
@@ -72,24 +75,40 @@ enum VoidOutputCheck {
       return summary?.state
     }
     guard !states.contains("committed") else { return .present }
-    // A compacted view outlasts the trimmed log.
-    return states.allSatisfy { $0 == "void" || $0 == "aborted" } && !topics.contains(where: \.isTrimmed)
-      ? .absent : .unknown
+    // The list of verdicts can be incomplete, and a compacted view outlasts the trimmed log.
+    guard verdicts.isPartial != true, WallClock.nowMs() - home.sinceMs < outcomesKeptMs,
+      !topics.contains(where: \.isTrimmed)
+    else { return .unknown }
+    return states.allSatisfy { $0 == "void" || $0 == "aborted" } ? .absent : .unknown
+  }
+
+  /// A release makes every standby active without a comparison.
+  static func warnings(ofReleasing namespace: NamespaceName, _ survey: FailoverSurvey) -> [Finding] {
+    let missed: [FailoverState] = (survey.home.takeover?.regions ?? []).compactMap { survey.states[$0] }
+    return missed.filter { VoidOutput.isPossible(in: $0, survey.home) }.map {
+      Finding(
+        .voidTransactions, .warning, of: Finding.Subject(namespace: "\(namespace)"), missedFailover($0.region),
+        remedy: verifyRemedy(namespace, $0.region))
+    }
+  }
+
+  private static func missedFailover(_ region: String) -> String {
+    "\(region) missed a forced failover, so it can deliver the output of any transaction that the failover voided"
   }
 
   private static func unchecked(because reason: String, _ plan: FailoverInspection) -> PlanCheck {
     let target: String = plan.target.name
     let warning: Finding = plan.finding(
-      .voidTransactions, .warning,
-      "\(target) missed a forced failover, so it can deliver the output of any transaction that the failover voided",
+      .voidTransactions, .warning, missedFailover(target),
       remedy: plan.isForced
-        ? "Unless you have repaired it since, consumers can get that output twice." : verifyRemedy(plan))
+        ? "Unless you have repaired it since, consumers can get that output twice."
+        : verifyRemedy(plan.namespace, target))
     return .unchecked(
       subject, because: reason, plan.survey.home.takeover?.regions.contains(target) == true ? [warning] : [])
   }
 
-  private static func verifyRemedy(_ plan: FailoverInspection) -> String {
-    "Run `meridian verify \(plan.namespace)`. For each topic with void messages, run "
-      + "\(RepairCommand.replacing([], in: plan.target.name))."
+  private static func verifyRemedy(_ namespace: NamespaceName, _ region: String) -> String {
+    "Run `meridian verify \(namespace)`. For each topic with void messages, run "
+      + "\(RepairCommand.replacing([], in: region))."
   }
 }
