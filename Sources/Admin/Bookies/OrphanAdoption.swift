@@ -99,7 +99,8 @@ struct OrphanAdoption: Sendable {
     if !chosen.isEmpty || repair.isEmpty,
       try await TopicLog.hasCursor(subscription, of: topic.storagePath, in: operations.metadata)
     {
-      throw AdminFailure(409, "Subscription \(subscription) already exists on \(topic); choose another name")
+      throw AdminFailure(
+        409, "Subscription \(subscription) already exists on \(topic); choose another name with --subscription")
     }
     var losses: [String] = repair.refusals + chosen.compactMap(\.doubt)
     losses += fragments.map { "The bookies have only a part of ledger \($0), which is not attached" }
