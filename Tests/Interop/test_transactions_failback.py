@@ -65,17 +65,57 @@ def test_a_failback_refuses_only_a_region_with_void_output(sites, connect, misse
     assert client.receive(client.subscribe(INPUTS)).payload == b"input"
 
 
-def test_a_release_warns_of_a_region_that_missed_a_forced_failover(sites):  # noqa: F811
-    us, _ = sites.all
-    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
+def void_an_input(sites, connect):  # noqa: F811
+    """`us` commits a transaction that `eu` misses, is killed, and is replaced by force."""
+    us, eu = sites.all
+    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d --subscriptions")
     cli(sites, f"failover run {ORDERS} --to=us --yes")
-    assert "missed a forced failover" not in cli(sites, f"failover release {ORDERS}")
-    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    client = connect(us)
+    consumer = client.subscribe(INPUTS)
+    assert (client.send(INPUTS, b"input"), client.send(DEBITS, b"old")) == (None, None)
+    eventually(lambda: all(entries(eu, topic) == entries(us, topic) for topic in (DEBITS, INPUTS)))
+    eventually(lambda: eu.admin("GET", f"persistent/{ORDERS}/inputs/subscriptions") == ["s"])
+    eu.stop()
+    process(client, consumer, b"void")
     us.kill()
+    eu.start()
     cli(sites, f"failover run {ORDERS} --to=eu --force --yes --timeout=3s")
+
+
+def process(client, consumer, payload):
+    transaction = client.begin(DEBITS, payload)
+    assert client.add_subscription(transaction, INPUTS) is None
+    assert client.acknowledge(consumer, client.receive(consumer).position, transaction) is None
+    assert client.commit(transaction) is None
+
+
+def test_a_release_waits_until_a_void_transaction_is_repaired(sites, connect):  # noqa: F811
+    us, eu = sites.all
+    void_an_input(sites, connect)
+
+    def refusal():
+        return " ".join(sites.run("failover", "release", ORDERS, code=1).split())
+
+    assert "us missed a forced failover" in refusal()
     us.start()
-    released = eventually(lambda: cli(sites, f"failover release {ORDERS}"), 60, every=0.5)
-    assert "us missed a forced failover" in released and "--region us --replace" in released
+    skips = "would skip messages in eu"
+    eventually(lambda: VOID in (text := refusal()) and skips in text, 60, every=0.5)
+    for topic in (INPUTS, DEBITS):
+        cli(sites, f"replication refill {topic} --region=us --replace --yes")
+    # `eu` still remembers the acknowledgement, and would apply it.
+    print(text := refusal())
+    assert skips in text and VOID not in text
+
+    client = connect(eu)
+    process(client, client.subscribe(INPUTS), b"again")
+    eventually(lambda: cli(sites, f"failover release {ORDERS}"), 60, every=0.5)
+    for site in sites.all:
+        eventually(lambda site=site: connect(site).visible(DEBITS) == [b"old", b"again"])
+
+
+def test_a_release_can_ignore_a_region_that_stays_lost(sites, connect):  # noqa: F811
+    void_an_input(sites, connect)
+    assert "all regions are active" in cli(sites, f"failover release {ORDERS} --ignore-problems")
 
 
 def test_health_reports_a_standby_with_void_output(tmp_path):

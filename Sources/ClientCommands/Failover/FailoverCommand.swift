@@ -46,16 +46,19 @@ struct FailoverCommand: ParsableCommand {
       commandName: "release", abstract: "Make all regions of a namespace active again.",
       discussion: """
         Every region accepts producers and consumers again. Clients stay in the region
-        that they are connected to.
+        that they are connected to. After a forced failover, the command refuses if it
+        would expose a void transaction, or cannot rule that out.
 
         Example: meridian failover release acme/orders
         """)
 
     @OptionGroup var scope: FailoverScope
     @OptionGroup var consent: UnneededConsent
+    @Flag(help: "Release even if consumers could get a void transaction's output, or skip its input.")
+    var ignoreProblems: Bool = false
     @OptionGroup var options: FailoverOptions
 
-    func run() async throws { try await change(.release, scope, options) }
+    func run() async throws { try await change(.release, scope, options, ignoresProblems: ignoreProblems) }
   }
 
   struct Dismiss: AsyncParsableCommand {
@@ -90,14 +93,18 @@ struct FailoverCommand: ParsableCommand {
     }
   }
 
-  static func change(_ change: HomeOperation.Change, _ scope: FailoverScope, _ options: FailoverOptions)
+  static func change(
+    _ change: HomeOperation.Change, _ scope: FailoverScope, _ options: FailoverOptions, ignoresProblems: Bool = false
+  )
     async throws
   {
     let mesh: FailoverMesh = try await options.connect()
     let namespaces: [NamespaceName] = try scope.namespaces(in: mesh)
     ChangedRegions.announce(namespaces.flatMap { mesh.clients(of: $0) })
     let results: [Result<FailoverResult, any Error>] = await namespaces.results {
-      try await HomeOperation(change, of: $0, in: mesh).run { _ in }
+      var operation: HomeOperation = HomeOperation(change, of: $0, in: mesh)
+      operation.ignoresProblems = ignoresProblems
+      return try await operation.run { _ in }
     }
     try scope.report(results, of: namespaces, json: options.json)
   }

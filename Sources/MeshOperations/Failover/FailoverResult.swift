@@ -51,8 +51,6 @@ package struct FailoverResult: Encodable, Sendable {
     lines += home.takeoverLines(namespace, hasVoters: mayFollowElection)
     lines += messageIDs?.resultLines ?? []
     lines += clients?.lines ?? []
-    // A release has no plan that would have shown them.
-    if home.region == nil { lines += (findings ?? []).filter { $0.code == .voidTransactions }.flatMap(\.lines) }
     // Producers are still stopped, so this must be the last thing that the operator reads.
     return lines + (findings ?? []).filter { $0.code == .quorum }.flatMap(\.lines)
   }

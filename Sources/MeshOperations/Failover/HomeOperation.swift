@@ -21,6 +21,9 @@ package struct HomeOperation: MeshOperation {
     package let findings: [Finding]
   }
 
+  /// Whether to release although that exposes void transactions.
+  package var ignoresProblems: Bool = false
+
   private let change: Change
   private let namespace: NamespaceName
   private let mesh: FailoverMesh
@@ -32,7 +35,7 @@ package struct HomeOperation: MeshOperation {
   package func plan() async throws -> Plan {
     let survey: FailoverSurvey = try await mesh.survey(of: namespace)
     let steps: [String]
-    var refusals: [String] = []
+    var (refusals, problems): ([String], [Finding]) = ([], [])
     switch change {
     case .cancel:
       steps = ["Cancel the failover in progress", "Serve clients in the regions that were active before"]
@@ -52,18 +55,25 @@ package struct HomeOperation: MeshOperation {
         try survey.requireNoElections(of: namespace)
         try survey.requireStandbysOfSeries()
       } catch { refusals = [FailoverPlan.explain(error, namespace)] }
+      if refusals.isEmpty { problems = await ReleaseCheck(namespace: namespace, survey: survey, mesh: mesh).problems() }
     case .resetEpochs: steps = ["Start message ids at the lowest epoch again"]
     case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]
     }
     let subject: Finding.Subject = Finding.Subject(namespace: "\(namespace)")
     return Plan(
-      survey: survey, steps: steps, findings: refusals.map { Finding(.operation, .critical, of: subject, $0) })
+      survey: survey, steps: steps,
+      findings: refusals.map { Finding(.operation, .critical, of: subject, $0) } + problems)
   }
 
   /// The coordinator asks the regions again, and refuses a change that does not fit their state by then.
   package func run(_ plan: Plan, progress: @escaping @Sendable (FailoverCoordinator.Event) -> Void) async throws
     -> FailoverResult
   {
+    let problems: [Finding] = plan.findings.filter { $0.code == .voidTransactions }
+    guard problems.isEmpty || ignoresProblems else {
+      throw MeshError(
+        lines: ["nothing was changed"] + problems.flatMap(\.lines) + ["To release anyway, add --ignore-problems."])
+    }
     var coordinator: FailoverCoordinator = mesh.coordinator(of: namespace)
     coordinator.onEvent = { progress($0) }
     let outcome: FailoverCoordinator.Outcome =
@@ -74,10 +84,6 @@ package struct HomeOperation: MeshOperation {
       case .endHold(let discarding): try await coordinator.endHold(discarding: discarding)
       }
     var result: FailoverResult = FailoverResult(namespace, outcome)
-    if case .release = change {
-      let warnings: [Finding] = VoidOutputCheck.warnings(ofReleasing: namespace, plan.survey)
-      if !warnings.isEmpty { result.findings = warnings }
-    }
     if plan.survey.home.series != nil, outcome.home.series == nil {
       result.messageIDs = MessageIDReport(
         SeriesRules(outcome.home).present, choice: outcome.home.messageIDs, of: namespace,

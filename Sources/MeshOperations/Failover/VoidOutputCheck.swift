@@ -82,17 +82,7 @@ enum VoidOutputCheck {
     return states.allSatisfy { $0 == "void" || $0 == "aborted" } ? .absent : .unknown
   }
 
-  /// A release makes every standby active without a comparison.
-  static func warnings(ofReleasing namespace: NamespaceName, _ survey: FailoverSurvey) -> [Finding] {
-    let missed: [FailoverState] = (survey.home.takeover?.regions ?? []).compactMap { survey.states[$0] }
-    return missed.filter { VoidOutput.isPossible(in: $0, survey.home) }.map {
-      Finding(
-        .voidTransactions, .warning, of: Finding.Subject(namespace: "\(namespace)"), missedFailover($0.region),
-        remedy: verifyRemedy(namespace, $0.region))
-    }
-  }
-
-  private static func missedFailover(_ region: String) -> String {
+  static func missedFailover(_ region: String) -> String {
     "\(region) missed a forced failover, so it can deliver the output of any transaction that the failover voided"
   }
 

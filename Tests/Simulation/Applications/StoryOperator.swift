@@ -139,7 +139,10 @@ final class StoryOperator: @unchecked Sendable {
     guard active.take() != nil else { return }
     try admin.complete("release") {
       let regions: FailoverMesh = try await FailoverMesh($0, timeout: .seconds(3))
-      _ = try await HomeOperation(.release, of: Self.namespace, in: regions).run { _ in }
+      var operation: HomeOperation = HomeOperation(.release, of: Self.namespace, in: regions)
+      // The audit reads every region, also one that shows void output.
+      operation.ignoresProblems = true
+      _ = try await operation.run { _ in }
     }
   }
 

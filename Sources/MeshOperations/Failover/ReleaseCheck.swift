@@ -1,0 +1,71 @@
+import Catalog
+import EventLoops
+import Failover
+import MeshHealth
+
+/// Finds the void transactions that a release would expose. Without an active region, no verdict counts any more: every region
+/// delivers the output that it has and believes the others' acknowledgements, and a refill cannot correct that.
+struct ReleaseCheck: Sendable {
+  /// Part of the problem that a subscription's copy reports while it withholds acknowledgements.
+  private static let withholding: String = "keeps acknowledged messages"
+
+  let namespace: NamespaceName
+  let survey: FailoverSurvey
+  let mesh: FailoverMesh
+
+  func problems() async -> [Finding] {
+    guard let active: String = survey.home.region,
+      survey.states.values.contains(where: { $0.mayHaveVoidOutput == true })
+    else { return [] }
+    let missed: [String] = survey.home.takeover.flatMap { $0.losslessIn == nil ? $0.regions : nil } ?? []
+    var found: [Finding] = missed.filter { survey.unreachable[$0] != nil }.map {
+      problem(
+        VoidOutputCheck.missedFailover($0) + ", and it does not answer",
+        remedy: "Wait until it returns, unless it is permanently lost.")
+    }
+    for (name, state) in survey.states.sorted(by: { $0.key < $1.key }) where name != active {
+      do {
+        found += try await withheldInputs(of: name, in: active)
+        if VoidOutput.isPossible(in: state, survey.home) { found += try await voidOutput(of: name, in: active) }
+      } catch {
+        found.append(
+          problem(
+            "failed to check whether \(name) shows transactions that a forced failover voided", items: ["\(error)"],
+            remedy: "Run `meridian verify \(namespace)`."))
+      }
+    }
+    return found
+  }
+
+  private func withheldInputs(of standby: String, in active: String) async throws -> [Finding] {
+    let facts: FailoverFacts = try await mesh.region(standby).facts(of: namespace, to: active)
+    let names: [String] = facts.topics.flatMap { topic in
+      topic.subscriptions.filter { $0.copy?.problem?.contains(Self.withholding) == true }.map {
+        "\($0.name) of \(topic.name)"
+      }
+    }
+    guard !names.isEmpty else { return [] }
+    return [
+      problem(
+        "these subscriptions would skip messages in \(active) that a void transaction may have consumed in \(standby)",
+        items: names, remedy: "Let their consumers in \(active) process those messages first.")
+    ]
+  }
+
+  private func voidOutput(of standby: String, in active: String) async throws -> [Finding] {
+    let (copy, judge): (FailoverRegion, FailoverRegion) = (try mesh.region(standby), try mesh.region(active))
+    let facts: FailoverFacts = try await judge.facts(of: namespace, to: standby)
+    let open: Set<String> = Set(
+      facts.topics.flatMap { $0.transactions ?? [] }.filter { $0.kind == .leftOver }.map(\.id))
+    var readiness: Readiness = Readiness(namespace, to: standby)
+    readiness.voidOutput = try await withTimeout(.minutes(10), on: mesh.group.any()) {
+      try await VoidOutput(of: namespace, in: (standby, copy.client), active: (active, judge.client), open: open)
+    }
+    return readiness.problems
+  }
+
+  private func problem(_ text: String, items: [String] = [], remedy: String) -> Finding {
+    Finding(
+      .voidTransactions, .critical, of: Finding.Subject(namespace: "\(namespace)"), text, items: items, remedy: remedy)
+  }
+}
