@@ -58,7 +58,7 @@ def test_a_failback_refuses_only_a_region_with_void_output(sites, connect, misse
         if missed == "the input":
             assert INPUTS in sites.run(*remedy(refusal).split(), code=1)
             cli(sites, f"replication refill {INPUTS} --region=us --replace --yes")
-        cli(sites, remedy(refusal))
+        assert all("consumed from another namespace" in text for text in (refusal, cli(sites, remedy(refusal))))
     assert "    void transactions\n" in eventually(lambda: cli(sites, failback), 30, every=1)
     client = connect(us)
     assert [client.visible(topic) for topic in (DEBITS, CREDITS)] == [[b"whole"]] * 2

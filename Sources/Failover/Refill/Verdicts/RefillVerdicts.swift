@@ -85,7 +85,8 @@ package struct RefillVerdicts: Sendable {
     var lines: [String] = [doubt(in: target), lostOutput(in: target)].compactMap { $0 }
     if !void.isEmpty {
       lines.append(
-        "\(target) will show no part of these void transactions, which another copy shows: \(Self.list(void))")
+        "\(target) will show no part of these void transactions, which another copy shows: \(Self.list(void)). If they "
+          + "consumed from another namespace, replace those input topics in \(target) too, or the inputs can be lost")
     }
     if !toHide.isEmpty {
       lines.append(
