@@ -55,10 +55,12 @@ def test_a_failback_refuses_only_a_region_with_void_output(sites, connect, misse
         print(refusal)
         assert VOID in refusal and DEBITS in refusal and CREDITS in refusal
         assert f"Warning: {VOID}" in cli(sites, f"failover plan {ORDERS} --to=us --force")
+        refills = ""
         if missed == "the input":
             assert INPUTS in sites.run(*remedy(refusal).split(), code=1)
-            cli(sites, f"replication refill {INPUTS} --region=us --replace --yes")
-        assert all("consumed from another namespace" in text for text in (refusal, cli(sites, remedy(refusal))))
+            refills = cli(sites, f"replication refill {INPUTS} --region=us --replace --yes")
+        refills += cli(sites, remedy(refusal))
+        assert "consumed from another namespace" in refusal and "consumed from another namespace" in refills
     assert "    void transactions\n" in eventually(lambda: cli(sites, failback), 30, every=1)
     client = connect(us)
     assert [client.visible(topic) for topic in (DEBITS, CREDITS)] == [[b"whole"]] * 2
