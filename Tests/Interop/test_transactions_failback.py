@@ -54,7 +54,7 @@ def test_a_failback_refuses_only_a_region_with_void_output(sites, connect, misse
         refusal = sites.run(*failback.split(), code=1)
         print(refusal)
         assert VOID in refusal and DEBITS in refusal and CREDITS in refusal
-        assert f"Warning: {VOID}" in cli(sites, f"failover plan {ORDERS} --to=us --force")
+        assert f"Warning: {VOID}" in sites.run("failover", "plan", ORDERS, "--to=us", "--force", code=None)
         refills = ""
         if missed == "the input":
             assert INPUTS in sites.run(*remedy(refusal).split(), code=1)
@@ -67,25 +67,28 @@ def test_a_failback_refuses_only_a_region_with_void_output(sites, connect, misse
     assert client.receive(client.subscribe(INPUTS)).payload == b"input"
 
 
-def void_an_input(sites, connect):  # noqa: F811
+def void_an_input(sites, connect, output=DEBITS):  # noqa: F811
     """`us` commits a transaction that `eu` misses, is killed, and is replaced by force."""
     us, eu = sites.all
-    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d --subscriptions")
-    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    namespaces = sorted({ORDERS, output.removeprefix("persistent://").rpartition("/")[0]})
+    for namespace in namespaces:
+        cli(sites, f"replication enable {namespace} --regions=us,eu --retention=1d --subscriptions")
+        cli(sites, f"failover run {namespace} --to=us --yes")
     client = connect(us)
     consumer = client.subscribe(INPUTS)
-    assert (client.send(INPUTS, b"input"), client.send(DEBITS, b"old")) == (None, None)
-    eventually(lambda: all(entries(eu, topic) == entries(us, topic) for topic in (DEBITS, INPUTS)))
+    assert (client.send(INPUTS, b"input"), client.send(output, b"old")) == (None, None)
+    eventually(lambda: all(entries(eu, topic) == entries(us, topic) for topic in (output, INPUTS)))
     eventually(lambda: eu.admin("GET", f"persistent/{ORDERS}/inputs/subscriptions") == ["s"])
     eu.stop()
-    process(client, consumer, b"void")
+    process(client, consumer, b"void", output)
     us.kill()
     eu.start()
-    cli(sites, f"failover run {ORDERS} --to=eu --force --yes --timeout=3s")
+    for namespace in namespaces:
+        cli(sites, f"failover run {namespace} --to=eu --force --yes --timeout=3s")
 
 
-def process(client, consumer, payload):
-    transaction = client.begin(DEBITS, payload)
+def process(client, consumer, payload, output=DEBITS):
+    transaction = client.begin(output, payload)
     assert client.add_subscription(transaction, INPUTS) is None
     assert client.acknowledge(consumer, client.receive(consumer).position, transaction) is None
     assert client.commit(transaction) is None
@@ -98,21 +101,43 @@ def test_a_release_waits_until_a_void_transaction_is_repaired(sites, connect):  
     def refusal():
         return " ".join(sites.run("failover", "release", ORDERS, code=1).split())
 
-    assert "us missed a forced failover" in refusal()
+    assert "us does not answer" in refusal()
     us.start()
     skips = "would skip messages in eu"
     eventually(lambda: VOID in (text := refusal()) and skips in text, 60, every=0.5)
     for topic in (INPUTS, DEBITS):
         cli(sites, f"replication refill {topic} --region=us --replace --yes")
-    # `eu` still remembers the acknowledgement, and would apply it.
-    print(text := refusal())
-    assert skips in text and VOID not in text
+    eventually(lambda: cli(sites, f"failover release {ORDERS}"), 60, every=0.5)
 
     client = connect(eu)
     process(client, client.subscribe(INPUTS), b"again")
-    eventually(lambda: cli(sites, f"failover release {ORDERS}"), 60, every=0.5)
     for site in sites.all:
         eventually(lambda site=site: connect(site).visible(DEBITS) == [b"old", b"again"])
+
+
+@pytest.mark.parametrize("repair", ["process the input", "replace the input"])
+def test_a_failback_keeps_an_input_whose_void_output_is_in_another_namespace(sites, connect, repair):  # noqa: F811
+    us, eu = sites.all
+    invoices = "persistent://acme/billing/invoices"
+    void_an_input(sites, connect, invoices)
+    us.start()
+    eventually(lambda: "WOULD SKIP" in sites.run("lag", "--subs", code=None), 60, every=0.5)
+    cli(sites, f"replication refill {invoices} --region=us --replace --yes")
+    failback = f"failover run {ORDERS} --to=us --yes"
+    print(refusal := " ".join(sites.run(*failback.split(), code=1).split()))
+    assert "would skip messages in us" in refusal and "a void transaction" in refusal
+
+    if repair == "process the input":
+        client = connect(eu)
+        process(client, client.subscribe(INPUTS), b"again", invoices)
+    else:
+        cli(sites, f"replication refill {INPUTS} --region=us --replace --yes")
+    for command in (failback, "failover run acme/billing --to=us --yes"):
+        eventually(lambda command=command: cli(sites, command), 30, every=1)
+    client = connect(us)
+    if repair == "replace the input":
+        process(client, client.subscribe(INPUTS), b"again", invoices)
+    eventually(lambda: client.visible(invoices) == [b"old", b"again"])
 
 
 def test_a_release_can_ignore_a_region_that_stays_lost(sites, connect):  # noqa: F811

@@ -55,7 +55,9 @@ package struct HomeOperation: MeshOperation {
         try survey.requireNoElections(of: namespace)
         try survey.requireStandbysOfSeries()
       } catch { refusals = [FailoverPlan.explain(error, namespace)] }
-      if refusals.isEmpty { problems = await ReleaseCheck(namespace: namespace, survey: survey, mesh: mesh).problems() }
+      if refusals.isEmpty, !ignoresProblems {
+        problems = await ReleaseCheck(namespace: namespace, survey: survey, mesh: mesh).problems()
+      }
     case .resetEpochs: steps = ["Start message ids at the lowest epoch again"]
     case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]
     }

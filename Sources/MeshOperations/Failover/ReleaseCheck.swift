@@ -17,13 +17,13 @@ struct ReleaseCheck: Sendable {
     guard let active: String = survey.home.region,
       survey.states.values.contains(where: { $0.mayHaveVoidOutput == true })
     else { return [] }
-    let missed: [String] = survey.home.takeover.flatMap { $0.losslessIn == nil ? $0.regions : nil } ?? []
-    var found: [Finding] = missed.filter { survey.unreachable[$0] != nil }.map {
+    // The record names only the regions that the last failover replaced, but any standby can have missed an earlier one.
+    var found: [Finding] = survey.unreachable.keys.sorted().map {
       problem(
-        VoidOutputCheck.missedFailover($0) + ", and it does not answer",
+        "\($0) does not answer, so its copy cannot be checked for transactions that a forced failover voided",
         remedy: "Wait until it returns, unless it is permanently lost.")
     }
-    for (name, state) in survey.states.sorted(by: { $0.key < $1.key }) where name != active {
+    for (name, state) in survey.states.sorted(by: { $0.key < $1.key }) where name != active && survey.states[active] != nil {
       do {
         found += try await withheldInputs(of: name, in: active)
         if VoidOutput.isPossible(in: state, survey.home) { found += try await voidOutput(of: name, in: active) }

@@ -82,7 +82,7 @@ enum VoidOutputCheck {
     return states.allSatisfy { $0 == "void" || $0 == "aborted" } ? .absent : .unknown
   }
 
-  static func missedFailover(_ region: String) -> String {
+  private static func missedFailover(_ region: String) -> String {
     "\(region) missed a forced failover, so it can deliver the output of any transaction that the failover voided"
   }
 

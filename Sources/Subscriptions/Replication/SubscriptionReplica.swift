@@ -546,6 +546,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
     return .provisional(backlogEntries: cursor.messageBacklog.entries, excluded: excluded, problem: problem)
   }
 
+  /// The region is about to repeat all its acknowledgements. If its copy was replaced, they are fewer than before.
+  package func forgetWithheld(of region: String) { distrusted?.forget(region) }
+
   /// Takes a report's runs. Returns its acknowledgements, except those of messages that a table may need here.
   private func admitForTable(_ progress: SubscriptionReport.Progress, from region: String, epoch: Int) async throws
     -> MessageSet

@@ -136,6 +136,11 @@ package enum SubscriptionReply: Hashable, Sendable {
   case resync
   case refused(String)
 
+  /// Whether the receiver distrusts acknowledgements of messages that it has yet to deliver.
+  package var withholds: Bool {
+    if case .provisional(_, _, .some) = self { true } else { false }
+  }
+
   package init(decoding bytes: some Collection<UInt8>) throws {
     let coded = try CodedReply(serializedBytes: bytes)
     let reason: String = String(decoding: coded.reason.utf8.prefix(500), as: UTF8.self)

@@ -22,6 +22,8 @@ package final class SubscriptionReporter: @unchecked Sendable {
     var repeated: (vector: OriginVector, lastUnacknowledged: Position?)?
     /// Set after a provisional reply.
     var doubt: (askAt: NIODeadline, problem: String?)?
+    /// The messages that it has consumed without effect here are not after this entry.
+    var consumedThrough: Position?
   }
 
   private static let doubtInterval: TimeAmount = .seconds(2)
@@ -71,6 +73,11 @@ package final class SubscriptionReporter: @unchecked Sendable {
     changed()
   }
 
+  /// The region has acknowledged messages that must be processed again here, because their transaction is void or lost. Its
+  /// output can be in another namespace, where nothing knows of these inputs.
+  /// - Parameter last: bounds them in case the region stops reporting; nil if there are none.
+  package func consumed(through last: Position?, by region: String) { peers[region]?.consumedThrough = last }
+
   func ignoredEverywhere(_ ends: OriginVector) {
     for region in peers.keys { ignored(ends, of: region) }
   }
@@ -78,7 +85,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
   func restart() {
     updateAll {
       $0.outbox.restart(now: .now())
-      ($0.excluded, $0.ignored, $0.repeated) = (nil, [:], nil)
+      ($0.excluded, $0.ignored, $0.repeated, $0.consumedThrough) = (nil, [:], nil, nil)
     }
     wake()
   }
@@ -246,6 +253,11 @@ package final class SubscriptionReporter: @unchecked Sendable {
       stats.wouldSkip = true
       stats.problem =
         "the copy in \(region) has acknowledged messages that the readCompacted consumer must repeat here, up to \(last)"
+    } else if let last: Position = peer.consumedThrough, Self.done(in: subscription) < last {
+      stats.wouldSkip = true
+      stats.problem =
+        "the copy in \(region) has acknowledged messages that are unacknowledged here, because a void transaction or a "
+        + "lost one may have consumed them"
     }
     return stats
   }

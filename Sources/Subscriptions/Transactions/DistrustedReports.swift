@@ -20,6 +20,8 @@ final class DistrustedReports: @unchecked Sendable {
 
   init(_ index: OriginIndex, _ cursor: TopicCursor) { (self.index, self.cursor) = (index, cursor) }
 
+  func forget(_ region: String) { withheld[region] = nil }
+
   /// A report, with what was withheld of the earlier ones.
   func including(_ reported: MessageSet, from region: String) -> MessageSet {
     var all: MessageSet = reported

@@ -136,9 +136,15 @@ final class ReportInbox: @unchecked Sendable {
             of: local, after: max(transport.lastShared, topic.restoredThrough ?? .earliest))
           if let last = transport.unverifiedAfter { isHeld = progress.removeAcknowledgements(of: local, after: last) }
         }
+        if progress.isResync { topic.subscriptions[report.subscription]?.replica?.forgetWithheld(of: region) }
         let reply: SubscriptionReply = try await apply(progress, to: report.subscription, from: region, in: topic)
         switch reply {
-        case .applied, .provisional: return isHeld ? .busy : reply
+        case .applied, .provisional:
+          // The sender asks again while anything is withheld.
+          let isActive: Bool = topic.sharedPolicies.value.common.home?.region == topic.localCluster
+          topic.subscriptions[report.subscription]?.replica?.reporter.consumed(
+            through: isActive && reply.withholds ? topic.log.lastConfirmed : nil, by: region)
+          return isHeld ? .busy : reply
         case .busy, .resync, .refused: return reply
         }
       case .deleted(let epoch, let failoverEpoch):

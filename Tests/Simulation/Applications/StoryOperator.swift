@@ -281,5 +281,8 @@ final class StoryOperator: @unchecked Sendable {
 }
 
 extension Finding {
-  fileprivate var isVoidOutput: Bool { code == .voidTransactions && text.contains("would deliver the output") }
+  fileprivate var isVoidOutput: Bool {
+    code == .voidTransactions && text.contains("would deliver the output")
+      || code == .wouldSkip && !items.isEmpty && items.allSatisfy { $0.contains("a void transaction") }
+  }
 }
