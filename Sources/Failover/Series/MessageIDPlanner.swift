@@ -18,6 +18,9 @@ struct MessageIDPlanner: Sendable {
     await confirmTakeover()
     var (plan, wantsSeries): (MessageIDPlan, Bool) = draft()
     if wantsSeries { plan = await starting(plan, id: 0) { await $0.preview() } }
+    if options.isForced, plan.takesEpoch, plan.outlook.isKept, let reason = markOfSurvivor {
+      plan.outlook = .renumbered(reason)
+    }
     let kept: MessageIDSeries? = plan.outlook.isKept ? plan.outlook.series : nil
     guard plan.takesEpoch, rules.choice == .shared || survey.home.series != nil, kept?.hasLocalHistory != false else {
       return plan
@@ -44,6 +47,15 @@ struct MessageIDPlanner: Sendable {
   }
 
   private var rules: SeriesRules { SeriesRules(survey.home, choice: options.messageIDs) }
+
+  /// A mark travels with the messages that a forced failover collects. Only the run finds out whether there are any.
+  private var markOfSurvivor: RenumberingReason? {
+    for (region, state) in survey.states.sorted(by: { $0.key < $1.key }) where state.home.series == survey.home.series {
+      guard let mark: SeriesMark = state.seriesMark else { continue }
+      return RenumberingReason(.marked, "\(target) may have to collect messages from \(region), and \(mark)")
+    }
+    return nil
+  }
 
   private var mayCompare: Bool {
     rules.choice == .shared && !options.isForced && options.comparisonTimeLimit != .zero && survey.electedTarget == nil

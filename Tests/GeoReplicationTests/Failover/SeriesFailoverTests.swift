@@ -113,6 +113,17 @@ import Testing
     }
   }
 
+  @Test(arguments: [false, true]) func onlyAForcedPlanCountsTheMarkOfAnotherStandby(isForced: Bool) async throws {
+    try await withRegions(voting: false) { mesh in
+      try await run(mesh, to: "us", .shared)
+      try await marking("ap", in: mesh)()
+      var options = FailoverCoordinator.Options()
+      options.isForced = isForced
+      let plan = await coordinator(mesh).messageIDPlan(to: "eu", options, survey: coordinator(mesh).survey())
+      #expect(plan.outlook.reason?.kind == (isForced ? .marked : nil))
+    }
+  }
+
   @Test func aStandbyMustNotMissTheEnd() async throws {
     try await withRegions(voting: false) { mesh in
       try await run(mesh, to: "us", .shared)
