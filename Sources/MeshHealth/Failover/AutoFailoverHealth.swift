@@ -205,13 +205,13 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
       all.append(
         finding(
           .warning, "it has moved recently, and will not move by itself for \(Humanize.seconds(longest))",
-          remedy: "`meridian failover run` still works."))
+          remedy: "That does not delay `meridian failover run`."))
     } else if seconds > 0 {
       all.append(
         finding(
           .notice,
           "it has moved recently, so for another \(Humanize.seconds(seconds)), only an outage of 30 s moves it again",
-          remedy: "`meridian failover run` still works."))
+          remedy: "That does not delay `meridian failover run`."))
     }
     return all
   }
