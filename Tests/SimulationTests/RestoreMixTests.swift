@@ -35,6 +35,13 @@ import Testing
     try run("elections quorum transactions \(publish(1)) >0:\(ending):active:0:30000 +15500:rebuild:active:0:1000")
   }
 
+  @Test func disksFromBeforeAReplacementAreRepaired() throws {
+    try run(
+      """
+      shortLedgers offload backups \(publish(6)) >3000:replace:standby:0:0 +600:restoreDisks:standby:0:3000 \(publish(2))
+      """)
+  }
+
   @Test func restoredMessagesSurviveAnElection() throws {
     try run(
       "elections quorum backups bandwidthLimit batches \(publish(3)) >0:restoreTopic:active:0:0 >1000:kill:active:0:20000"

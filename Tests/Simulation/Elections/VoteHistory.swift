@@ -20,7 +20,7 @@ final class VoteHistory {
   private(set) var writes: Int = 0
   /// What has happened, for the message of a failure.
   private(set) var journal: [String] = []
-  private var votes: [String: (life: RegionLife, vote: NamespaceVote)] = [:]
+  private var votes: [String: (life: RegionLife, wipes: Int, vote: NamespaceVote)] = [:]
   private var epoch: Int = 0
   /// By region.
   private var leaderChangedAt: [String: NIODeadline] = [:]
@@ -54,8 +54,10 @@ final class VoteHistory {
   }
 
   private func stored(_ vote: NamespaceVote?, in voter: RegionLife) {
-    let before: NamespaceVote? = votes[voter.name].flatMap { $0.life === voter ? $0.vote : nil }
-    votes[voter.name] = vote.map { (voter, $0) }
+    let before: NamespaceVote? = votes[voter.name].flatMap {
+      $0.life === voter && $0.wipes == voter.metadata.wipes ? $0.vote : nil
+    }
+    votes[voter.name] = vote.map { (voter, voter.metadata.wipes, $0) }
     guard vote != before else { return }
     note("VOTE of \(voter.name): \(vote?.summary ?? "deleted")")
     guard let vote else {

@@ -142,7 +142,11 @@ final class Remedies: @unchecked Sendable {
       let query: [String: String] = [
         "topic": "\(topic)", "subscription": "adopted-\(sites.stage.nowMs)", "allow_loss": "true",
       ]
-      try await commands.send("PUT", "/api/v1/ledger/adopt", query: query, in: region)
+      do {
+        try await commands.send("PUT", "/api/v1/ledger/adopt", query: query, in: region)
+      } catch let error as AdminClientError where "\(error)".contains("from the other regions instead") {
+        return try await run(.replace(topic.partitionedTopic, region))
+      }
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region)
     case .enableReplication: try await commands.enableReplication(of: Mix.namespace)
     case .dismissClients: try await commands.dismissClients()

@@ -7,6 +7,8 @@ final class MetadataServer {
   var sequences: [String: Int64] = [:]
   /// How often leases were ended before their time.
   private(set) var betrayals = 0
+  /// How often all records were lost, which ``onChange`` is not told.
+  private(set) var wipes = 0
   var clients: [MetadataClient] = []
   /// Is told the key of each change.
   var onChange: (String) -> Void = { _ in }
@@ -83,7 +85,7 @@ final class MetadataServer {
   }
 
   /// No client may be running.
-  func wipe() { (records, sequences, leaseOfKey) = ([:], [:], [:]) }
+  func wipe() { (records, sequences, leaseOfKey, wipes) = ([:], [:], [:], wipes + 1) }
 
   func grant(to client: MetadataClient) -> Int64 {
     revision += 1
