@@ -8,14 +8,16 @@ import pytest
 import transaction_frames as frames
 from auto_drills import TIMEOUT, AutoDrill, Voters
 from meridian import eventually
+from test_relays import Path
 from test_transactions_failover import ORDERS, cli, connect, entries, sites  # noqa: F401
 
 VOID = "us would deliver the output of 1 transaction that a forced failover voided in eu"
 DEBITS, CREDITS, INPUTS = (f"persistent://{ORDERS}/{name}" for name in ("debits", "credits", "inputs"))
+INVOICES = "persistent://acme/billing/invoices"
 
 
 def remedy(output):
-    (command,) = re.findall(r"`meridian (replication refill \S+ --region us --replace)`", output)
+    (command,) = re.findall(r"`meridian (replication refill persistent:\S+ --region us --replace)`", output)
     return f"{command} --yes"
 
 
@@ -103,7 +105,7 @@ def test_a_release_waits_until_a_void_transaction_is_repaired(sites, connect):  
 
     assert "us does not answer" in refusal()
     us.start()
-    skips = "would skip messages in eu"
+    skips = "that these subscriptions still need in eu"
     eventually(lambda: VOID in (text := refusal()) and skips in text, 60, every=0.5)
     for topic in (INPUTS, DEBITS):
         cli(sites, f"replication refill {topic} --region=us --replace --yes")
@@ -118,26 +120,36 @@ def test_a_release_waits_until_a_void_transaction_is_repaired(sites, connect):  
 @pytest.mark.parametrize("repair", ["process the input", "replace the input"])
 def test_a_failback_keeps_an_input_whose_void_output_is_in_another_namespace(sites, connect, repair):  # noqa: F811
     us, eu = sites.all
-    invoices = "persistent://acme/billing/invoices"
-    void_an_input(sites, connect, invoices)
+    void_an_input(sites, connect, INVOICES)
     us.start()
     eventually(lambda: "WOULD SKIP" in sites.run("lag", "--subs", code=None), 60, every=0.5)
-    cli(sites, f"replication refill {invoices} --region=us --replace --yes")
+    cli(sites, f"replication refill {INVOICES} --region=us --replace --yes")
     failback = f"failover run {ORDERS} --to=us --yes"
     print(refusal := " ".join(sites.run(*failback.split(), code=1).split()))
     assert "would skip messages in us" in refusal and "a void transaction" in refusal
 
     if repair == "process the input":
         client = connect(eu)
-        process(client, client.subscribe(INPUTS), b"again", invoices)
+        process(client, client.subscribe(INPUTS), b"again", INVOICES)
     else:
         cli(sites, f"replication refill {INPUTS} --region=us --replace --yes")
     for command in (failback, "failover run acme/billing --to=us --yes"):
         eventually(lambda command=command: cli(sites, command), 30, every=1)
     client = connect(us)
     if repair == "replace the input":
-        process(client, client.subscribe(INPUTS), b"again", invoices)
-    eventually(lambda: client.visible(invoices) == [b"old", b"again"])
+        process(client, client.subscribe(INPUTS), b"again", INVOICES)
+    eventually(lambda: client.visible(INVOICES) == [b"old", b"again"])
+
+
+def test_a_region_that_cannot_report_its_void_input_stays_a_standby(sites, connect):  # noqa: F811
+    with contextlib.closing(Path(sites.eu)) as to_eu:
+        cli(sites, "join us eu", to_eu.flag)
+        void_an_input(sites, connect, INVOICES)
+        to_eu.cut()
+        sites.us.start()
+        for command in (f"failover run {ORDERS} --to=us --yes", f"failover release {ORDERS}"):
+            print(refusal := sites.run(*command.split(), code=1))
+            assert "which has not reported these subscriptions to eu" in refusal and INPUTS in refusal
 
 
 def test_a_release_can_ignore_a_region_that_stays_lost(sites, connect):  # noqa: F811

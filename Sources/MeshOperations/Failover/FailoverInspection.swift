@@ -14,6 +14,7 @@ struct FailoverInspection: Sendable {
     ("failover epochs", EpochCheck.check),
     ("schemas", SchemaCheck.check),
     (VoidOutputCheck.subject, VoidOutputCheck.check),
+    (VoidInputCheck.subject, VoidInputCheck.check),
     ("compacted topics", TableCheck.check),
     ("the client address", ClientAddressCheck.check),
     ("the source of the client address", ClientAddressCheck.recordedAddress),

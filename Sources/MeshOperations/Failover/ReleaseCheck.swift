@@ -6,9 +6,6 @@ import MeshHealth
 /// Finds the void transactions that a release would expose. Without an active region, no verdict counts any more: every region
 /// delivers the output that it has and believes the others' acknowledgements, and a refill cannot correct that.
 struct ReleaseCheck: Sendable {
-  /// Part of the problem that a subscription's copy reports while it withholds acknowledgements.
-  private static let withholding: String = "keeps acknowledged messages"
-
   let namespace: NamespaceName
   let survey: FailoverSurvey
   let mesh: FailoverMesh
@@ -23,9 +20,10 @@ struct ReleaseCheck: Sendable {
         "\($0) does not answer, so its copy cannot be checked for transactions that a forced failover voided",
         remedy: "Wait until it returns, unless it is permanently lost.")
     }
-    for (name, state) in survey.states.sorted(by: { $0.key < $1.key }) where name != active && survey.states[active] != nil {
+    for (name, state) in survey.states.sorted(by: { $0.key < $1.key })
+    where name != active && survey.states[active] != nil {
       do {
-        found += try await withheldInputs(of: name, in: active)
+        found += try await VoidInputCheck.problems(of: namespace, in: mesh.region(name), active: active)
         if VoidOutput.isPossible(in: state, survey.home) { found += try await voidOutput(of: name, in: active) }
       } catch {
         found.append(
@@ -35,21 +33,6 @@ struct ReleaseCheck: Sendable {
       }
     }
     return found
-  }
-
-  private func withheldInputs(of standby: String, in active: String) async throws -> [Finding] {
-    let facts: FailoverFacts = try await mesh.region(standby).facts(of: namespace, to: active)
-    let names: [String] = facts.topics.flatMap { topic in
-      topic.subscriptions.filter { $0.copy?.problem?.contains(Self.withholding) == true }.map {
-        "\($0.name) of \(topic.name)"
-      }
-    }
-    guard !names.isEmpty else { return [] }
-    return [
-      problem(
-        "these subscriptions would skip messages in \(active) that a void transaction may have consumed in \(standby)",
-        items: names, remedy: "Let their consumers in \(active) process those messages first.")
-    ]
   }
 
   private func voidOutput(of standby: String, in active: String) async throws -> [Finding] {

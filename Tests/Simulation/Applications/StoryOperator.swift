@@ -282,7 +282,7 @@ final class StoryOperator: @unchecked Sendable {
 
 extension Finding {
   fileprivate var isVoidOutput: Bool {
-    code == .voidTransactions && text.contains("would deliver the output")
+    code == .voidTransactions && (text.contains("would deliver the output") || text.contains("may have consumed"))
       || code == .wouldSkip && !items.isEmpty && items.allSatisfy { $0.contains("a void transaction") }
   }
 }

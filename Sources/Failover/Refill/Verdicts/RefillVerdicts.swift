@@ -86,7 +86,7 @@ package struct RefillVerdicts: Sendable {
     if !void.isEmpty {
       lines.append(
         "\(target) will show no part of these void transactions, which another copy shows: \(Self.list(void)). If they "
-          + "consumed from another namespace, replace those input topics in \(target) too, or the inputs can be lost")
+          + "consumed from another namespace that was not forced over too, their inputs stay acknowledged without an output")
     }
     if !toHide.isEmpty {
       lines.append(
