@@ -54,8 +54,8 @@ enum VoidInputCheck {
           "a void transaction may have consumed messages in \(standby.name), which has not reported these subscriptions "
             + "to \(active)",
           items: silent.map { $0.name + ($0.problem.map { " (\($0))" } ?? "") },
-          remedy: "Check the link from \(standby.name) to \(active) with `meridian lag --subs`, and repeat the command."
-        ),
+          remedy: "Repair or resume the replication from \(standby.name) to \(active), and repeat the command. "
+            + "`meridian lag --subs` shows its state."),
       ].filter { !$0.items.isEmpty }
     }
   }
