@@ -145,7 +145,10 @@ final class Remedies: @unchecked Sendable {
       do {
         try await commands.send("PUT", "/api/v1/ledger/adopt", query: query, in: region)
       } catch let error as AdminClientError where "\(error)".contains("from the other regions instead") {
-        return try await run(.replace(topic.partitionedTopic, region))
+        // The deletion would wait for a backup that cannot read the copy. Its error says so, but after this client's timeout.
+        if sites.mix.has(.backups) { try await commands.set("backup", to: BackupPolicy?.none, in: region) }
+        try await run(.replace(topic.partitionedTopic, region))
+        return try await repairs.setUp(region)
       }
       try await commands.send("PUT", AdminClient.path(of: topic) + "/unload", in: region)
     case .enableReplication: try await commands.enableReplication(of: Mix.namespace)
