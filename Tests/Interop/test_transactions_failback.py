@@ -56,7 +56,8 @@ def test_a_failback_refuses_only_a_region_with_void_output(sites, connect, misse
         refusal = sites.run(*failback.split(), code=1)
         print(refusal)
         assert VOID in refusal and DEBITS in refusal and CREDITS in refusal
-        assert f"Warning: {VOID}" in sites.run("failover", "plan", ORDERS, "--to=us", "--force", code=None)
+        plan = sites.run("failover", "plan", ORDERS, "--to=us", "--force", code=1 if missed == "the input" else 0)
+        assert f"Warning: {VOID}" in plan
         refills = ""
         if missed == "the input":
             assert INPUTS in sites.run(*remedy(refusal).split(), code=1)

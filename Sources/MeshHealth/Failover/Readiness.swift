@@ -102,7 +102,7 @@ package struct Readiness: Sendable {
         "\(to) would deliver the output of \(count) that a forced failover voided in \(output.active)", items: topics,
         remedy: "Save that output if you need it, with `meridian failover divergence \(namespace) --export FILE`. "
           + "Then run \(RepairCommand.replacing(topics, in: to)). If the transactions consumed from another namespace "
-          + "that was not forced over too, their inputs stay acknowledged, so that output is the only one."),
+          + "that the failover did not move, their inputs stay acknowledged, so that output is the only one."),
       finding(
         .critical, .voidTransactions, "\(to) has committed transactions that \(output.active) may still void",
         items: output.undecided, remedy: "Wait a few seconds for the verdicts, and repeat the command."),

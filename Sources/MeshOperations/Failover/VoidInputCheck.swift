@@ -65,8 +65,8 @@ enum VoidInputCheck {
   {
     let facts: FailoverFacts = try await standby.checkedFacts(of: namespace, to: active, patience: .seconds(10)) { _ in
     }
-    guard facts.uncheckedTopics == nil else {
-      throw FailoverError(.timedOut, "\(standby.name) has not checked all of its unloaded topics")
+    guard facts.uncheckedTopics == nil, facts.problems.isEmpty else {
+      throw FailoverError(.timedOut, "\(standby.name): \(facts.problems.first ?? "some topics have not been checked")")
     }
     return facts.topics.filter(\.isReplicated).flatMap { topic in
       topic.subscriptions.filter(\.isReplicated).map {

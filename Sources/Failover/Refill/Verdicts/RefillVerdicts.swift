@@ -86,7 +86,7 @@ package struct RefillVerdicts: Sendable {
     if !void.isEmpty {
       lines.append(
         "\(target) will show no part of these void transactions, which another copy shows: \(Self.list(void)). If they "
-          + "consumed from another namespace that was not forced over too, their inputs stay acknowledged without an output"
+          + "consumed from another namespace that the failover did not move, their inputs stay acknowledged without an output"
       )
     }
     if !toHide.isEmpty {
