@@ -8,6 +8,7 @@ import org.apache.pulsar.client.api.*;
 import org.apache.pulsar.client.api.transaction.*;
 import org.apache.pulsar.client.impl.MessageIdImpl;
 import org.apache.pulsar.client.impl.PulsarClientImpl;
+import org.apache.pulsar.common.naming.TopicName;
 
 /** Calls Pulsar's Java client for java_transactions.py. Each line of input is a request, and gets a line with its result. */
 @SuppressWarnings("unchecked")
@@ -71,6 +72,7 @@ public class TransactionClients {
       case "peek": return peek(TransactionIsolationLevel.valueOf(text("level")));
       case "redeliver": ((Consumer<?>) target).redeliverUnacknowledgedMessages(); return null;
       case "pipeline": return keep(new Pipeline((PulsarClient) target, object("consumer"), object("first"), object("second")));
+      case "fail_lookups": return failLookups((PulsarClientImpl) target, request.get("count").getAsInt());
       case "progress": return ((Pipeline) target).progress();
       case "close": ((AutoCloseable) target).close(); return null;
       default: throw new IllegalArgumentException("unknown verb " + verb);
@@ -112,6 +114,28 @@ public class TransactionClients {
   static Object acknowledgeEach(Consumer<?> consumer, int count) throws Exception {
     for (int done = 0; done < count; done++) acknowledge(consumer, consumer.receive(WAIT_SECONDS, TimeUnit.SECONDS).getMessageId());
     return null;
+  }
+
+  /** Returns the number of failures. The client's own threads are slow meanwhile, as on a busy machine. */
+  static int failLookups(PulsarClientImpl client, int count) throws Exception {
+    var end = new CompletableFuture<Void>();
+    for (int thread = 0; thread < client.getConfiguration().getNumIoThreads(); thread++) occupy(client.getInternalExecutorService(), end);
+    int failures = 0;
+    for (int round = 0; round < count; round++) {
+      // The coordinators reconnect about 100 ms after each failure.
+      LockSupport.parkNanos((100 + round % 20 * 10) * 1_000_000L);
+      var lookup = client.getLookup().getPartitionedTopicMetadata(TopicName.get(text("topic")), true);
+      if (done(lookup.handle((metadata, error) -> error != null))) failures++;
+    }
+    end.complete(null);
+    return failures;
+  }
+
+  static void occupy(Executor executor, Future<?> end) {
+    executor.execute(() -> {
+      LockSupport.parkNanos(50_000_000);
+      if (!end.isDone()) occupy(executor, end);
+    });
   }
 
   static List<String> peek(TransactionIsolationLevel level) throws Exception {

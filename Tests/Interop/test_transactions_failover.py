@@ -210,6 +210,18 @@ def connect():
         yield connect
 
 
+@needs_java
+def test_java_keeps_its_coordinators_while_a_standby_fails_its_lookups(sites, tmp_path):
+    us, eu = sites.all
+    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
+    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    us.kill()
+    with Java(tmp_path) as java:
+        client = java.client(f"pulsar://127.0.0.1:{eu.pulsar_port}", token=eu.token("admin"))
+        assert client.fail_lookups(topic=f"{ORDERS}/new", count=20) == 20
+        assert {client.begin().id()[0] for _ in range(4)} == {0, 1, 2, 3}
+
+
 def entries(site, topic):
     return site.admin("GET", f"{topic.replace('://', '/')}/internalStats")["numberOfEntries"]
 

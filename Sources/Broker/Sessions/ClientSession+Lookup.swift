@@ -34,7 +34,7 @@ extension ClientSession {
         response.error = session.lookupCode(of: error)
         response.message = error.message
       }
-      session.send(ProtoBaseCommand(response))
+      session.send(lookupReply: ProtoBaseCommand(response), code: response.error)
     }
   }
 
@@ -63,10 +63,17 @@ extension ClientSession {
     } then: { session, result in
       switch result {
       case .success(true): session.answer(command)
-      // Every library repeats the lookup on a new connection, which passes through the load balancer again.
-      case .success(false) where session.producers.isEmpty && session.consumers.isEmpty:
-        session.abort("namespace \(topic.namespace) is not active in this region", level: .debug)
-      case .success(false): session.fail(command, with: shared.refusal(in: topic.namespace))
+      case .success(false):
+        CoordinatorRequests(session).spacing(.close) { session in
+          guard session.broker.router.clientAccess(to: topic.namespace, for: .consumer) != .serve else {
+            return session.answer(command)
+          }
+          guard session.producers.isEmpty, session.consumers.isEmpty else {
+            return session.fail(command, with: shared.refusal(in: topic.namespace))
+          }
+          // Every library repeats the lookup on a new connection, which passes through the load balancer again.
+          session.abort("namespace \(topic.namespace) is not active in this region", level: .debug)
+        }
       case .failure(let error): session.fail(command, with: error)
       }
     }
@@ -77,7 +84,12 @@ extension ClientSession {
     var response: ProtoCommandLookupTopicResponse = ProtoCommandLookupTopicResponse()
     (response.requestID, response.response) = (command.requestID, .failed)
     (response.error, response.message) = (lookupCode(of: error), error.message)
-    send(ProtoBaseCommand(response))
+    send(lookupReply: ProtoBaseCommand(response), code: response.error)
+  }
+
+  private func send(lookupReply response: ProtoBaseCommand, code: ProtoServerError) {
+    guard code == .serviceNotReady else { return send(response) }
+    CoordinatorRequests(self).spacing(.close) { $0.send(response) }
   }
 
   private func answer(_ command: ProtoCommandLookupTopic, by coordinator: CoordinatorLookup) {
@@ -91,7 +103,7 @@ extension ClientSession {
   }
 
   private func answer(_ command: ProtoCommandLookupTopic) {
-    if let response = redirect(command) { return send(ProtoBaseCommand(response)) }
+    if let response = redirect(command) { return send(lookupReply: ProtoBaseCommand(response), code: response.error) }
     runLookup(needing: permission(toLookUp: try TopicName(command.topic))) {
       let (topic, ownership) = (try TopicName(command.topic), self.broker.ownership)
       let wasFree = ownership.map { !$0.owns(topic) && $0.successor(of: topic) == nil } ?? false

@@ -61,6 +61,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   var leaseState: LeaseHold.State = LeaseHold.State()
   var leaseHold: LeaseHold { LeaseHold(self) }
   var coordinatorWaits: CoordinatorWaits = CoordinatorWaits()
+  var attachSpacing = AttachSpacing()
   /// Nil until the client lists or watches topics.
   private(set) var usedTopicLists: TopicListRequests?
   let address: String

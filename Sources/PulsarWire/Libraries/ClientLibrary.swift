@@ -85,6 +85,9 @@ package struct ClientLibrary: Hashable, Sendable {
   /// Whether it reconnects after that error, but never sends the request again over TLS. It waits for another response.
   package var losesCoordinatorRequestsOverTLS: Bool { family == .java }
 
+  /// Whether it never reconnects to a coordinator if the connection ends just as the broker confirms that coordinator.
+  package var losesCoordinatorAtClose: Bool { family == .java }
+
   /// Whether a consumer that has sought a message ID discards every lower one, even in other ledgers.
   package var dropsMessagesBelowSeek: Bool { family == .go }
 

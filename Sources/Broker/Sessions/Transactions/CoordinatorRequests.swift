@@ -27,6 +27,18 @@ struct CoordinatorRequests {
     }
   }
 
+  /// Calls `send` as soon as ``AttachSpacing`` allows, unless the connection has ended by then.
+  func spacing(_ reply: AttachSpacing.Reply, _ send: @escaping @Sendable (ClientSession) -> Void) {
+    guard session.library.losesCoordinatorAtClose, let later = session.attachSpacing.postpone(reply, at: .now()) else {
+      return send(session)
+    }
+    session.requestBegan()
+    _ = session.eventLoop.scheduleTask(in: later - .now()) { [session] in
+      if !session.isClosed { CoordinatorRequests(session).spacing(reply, send) }
+      session.requestEnded()
+    }
+  }
+
   private func handle(_ command: TransactionCommand, requestID: UInt64) {
     let request: CoordinatorRequest?
     do {
@@ -34,7 +46,9 @@ struct CoordinatorRequests {
     } catch {
       return respond(to: command, requestID, .failure(error))
     }
-    guard let request else { return respond(to: command, requestID, .success(command.id)) }
+    guard let request else {
+      return spacing(.attach) { $0.send(command.response(to: requestID, id: command.id)) }
+    }
     // What the client sent before a commit should reach its topics first.
     session.flushOutboxes()
     let caller: TransactionCaller = TransactionCaller(session.identity.principal, session.doorkeeper.settings)
