@@ -17,6 +17,7 @@ final class FakeRegion: AdminTransport {
     var losesActivationAnswer = false
     /// What the next requests for facts report as unchecked.
     var unchecked: [Int] = []
+    var inspectionProblems: [String] = []
     var methods: Set<String> = []
   }
 
@@ -66,7 +67,7 @@ final class FakeRegion: AdminTransport {
       if let copy = state.home.transition == nil ? state.copies?.before : state.copies?.after {
         topic.subscriptions = [.init(name: "s", isReplicated: true, copy: copy)]
       }
-      var facts = FailoverFacts(topics: [topic], clients: [], problems: [])
+      var facts = FailoverFacts(topics: [topic], clients: [], problems: state.inspectionProblems)
       if !state.unchecked.isEmpty {
         (facts.problems, facts.uncheckedTopics) = (["unchecked topics"], state.unchecked.removeFirst())
       }

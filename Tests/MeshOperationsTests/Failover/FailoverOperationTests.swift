@@ -45,6 +45,16 @@ import Testing
     #expect(try await operation.plan().lines.joined().contains("unchecked topics") == isForced)
   }
 
+  @Test func aTopicThatWasNotInspectedFailsTheCheckOfVoidInputs() async throws {
+    let standby = try await mesh().region("eu")
+    #expect(try await VoidInputCheck.problems(of: .publicDefault, in: standby, active: "us").isEmpty)
+    eu.state.withLockedValue { $0.inspectionProblems = ["failed to load t"] }
+    let error = await #expect(throws: FailoverError.self) {
+      try await VoidInputCheck.problems(of: .publicDefault, in: standby, active: "us")
+    }
+    #expect(error.map { "\($0)".contains("eu: failed to load t") } == true)
+  }
+
   @Test func aRunRefusesAPlanWithProblems() async throws {
     us.state.withLockedValue { $0.copies = (skipping, skipping) }
     var operation = try await failover()
