@@ -85,7 +85,7 @@ final class BookieDirectory: Sendable {
     state.withLockedValue { $0.reputation.succeeded(bookie) }
   }
 
-  /// Calls `observer`, on any thread, whenever the set of bookies that are there to stay has changed.
+  /// Calls `observer`, on any thread, whenever the bookies that are there to stay, or the racks that take entries, have changed.
   func onChange(_ observer: @escaping @Sendable () -> Void) {
     state.withLockedValue { $0.observers.append(observer) }
   }
@@ -185,8 +185,9 @@ final class BookieDirectory: Sendable {
     }
   }
 
-  private static func usable(_ bookies: [String: BookieInfo]) -> Set<String> {
-    Set(bookies.values.lazy.filter { !$0.isDraining }.map(\.id))
+  /// The rack of each, or nil for one that is read-only.
+  private static func usable(_ bookies: [String: BookieInfo]) -> [String: String?] {
+    bookies.filter { !$0.value.isDraining }.mapValues { $0.isReadOnly ? nil : $0.rack }
   }
 
   /// Several may run at once: what an earlier one found never replaces what a later one found.

@@ -152,6 +152,9 @@ public final class LedgerClient: Sendable {
             metadata: [
               "ledger": "\(id)", "lastEntry": "\(metadata.lastEntry)", "length": "\(metadata.length)",
             ])
+          if metadata.fragments.contains(where: { selector.misplacedSlot(in: $0.ensemble, of: metadata) != nil }) {
+            repairs.reportMisplaced(id)
+          }
           return readable(id, metadata, bookies)
         }
         restarts += 1

@@ -79,6 +79,7 @@ final class LoopBookies: @unchecked Sendable {
   func add(_ ledger: WritableLedger) {
     eventLoop.assertInEventLoop()
     writers[ledger.id] = WeakWriter(ledger: ledger)
+    ledger.reportIfMisplaced()
   }
 
   /// The writer is closed.
@@ -87,7 +88,8 @@ final class LoopBookies: @unchecked Sendable {
     writers[id] = nil
   }
 
-  /// Bookies came or went. Those that are still away after a while are replaced in all ledgers that are being written.
+  /// Bookies came or went. Those that are still away after a while are replaced in all ledgers that are being written, and so
+  /// are those that share a failure domain.
   func membershipChanged() {
     eventLoop.assertInEventLoop()
     guard !isCheckScheduled, !isShutDown else { return }
@@ -127,7 +129,7 @@ final class LoopBookies: @unchecked Sendable {
     for ledger in writers.values.compactMap(\.ledger) {
       let gone = Set(
         ledger.metadata.lastSegment.ensemble.filter { registered[$0] == nil || registered[$0]?.isDraining == true })
-      if !gone.isEmpty, !ledger.replace(gone) { isComplete = false }
+      if !(gone.isEmpty ? ledger.spread() : ledger.replace(gone)) { isComplete = false }
     }
     if !isComplete { membershipChanged() }
   }

@@ -64,14 +64,19 @@ struct EnsembleSelector: Sendable {
 
   /// Other bookies for the places `slots` of `ensemble`, as far as there are any. Those in `returning` may
   /// have their places again.
+  /// - Parameter isOptional: the bookies in `slots` work, so they count for the primary affinity group.
   func replacements(
     for slots: [Int], in start: [String], of metadata: LedgerMetadata, returning: Set<String> = [],
-    suspects: Set<String>? = nil
+    suspects: Set<String>? = nil, isOptional: Bool = false
   ) -> (ensemble: [String], slots: [Int]) {
     var generator = Chance()
     let suspects = suspects ?? directory.suspects
-    let candidates = candidates(
-      BookieAffinity(customMetadata: metadata.customMetadata), needed: metadata.ensembleSize + slots.count)
+    var candidates = candidates(
+      BookieAffinity(customMetadata: metadata.customMetadata),
+      needed: metadata.ensembleSize + (isOptional ? 0 : slots.count))
+    // The policy must know the racks of the members that stay, also if they are read-only. They are excluded below.
+    let registered = directory.registered
+    candidates += start.indices.filter { !slots.contains($0) }.compactMap { registered[start[$0]] }
     var ensemble = start
     var replaced: [Int] = []
     for slot in slots where start.indices.contains(slot) {
@@ -87,6 +92,27 @@ struct EnsembleSelector: Sendable {
       replaced.append(slot)
     }
     return (ensemble, replaced)
+  }
+
+  /// The number of write sets whose replicas share a failure domain, although the region has others.
+  func violations(in ensemble: [String], of metadata: LedgerMetadata) -> Int {
+    let (quorum, registered): (Int, [String: BookieInfo]) = (metadata.writeQuorumSize, directory.registered)
+    guard placement.adherence(of: ensemble, writeQuorum: quorum, bookies: registered) == .violated else { return 0 }
+    return ensemble.indices.count { first in
+      let writeSet: [String] = (0..<quorum).map { ensemble[(first + $0) % ensemble.count] }
+      return placement.adherence(of: writeSet, writeQuorum: quorum, bookies: registered) == .violated
+    }
+  }
+
+  /// A place in which another bookie, other than `suspects`, would reduce the violations.
+  func misplacedSlot(in ensemble: [String], of metadata: LedgerMetadata, suspects: Set<String> = []) -> Int? {
+    let now: Int = violations(in: ensemble, of: metadata)
+    guard now > 0 else { return nil }
+    return ensemble.indices.first { slot in
+      let other: [String] = replacements(for: [slot], in: ensemble, of: metadata, suspects: suspects, isOptional: true)
+        .ensemble
+      return !suspects.contains(other[slot]) && violations(in: other, of: metadata) < now
+    }
   }
 
   private func candidates(_ affinity: BookieAffinity?, needed: Int) -> [BookieInfo] {

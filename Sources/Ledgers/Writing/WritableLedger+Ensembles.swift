@@ -23,7 +23,7 @@ extension WritableLedger {
   }
 
   /// Bookies that are much slower than others are replaced where there are others that did not fail of late: a slow bookie
-  /// is better than one that may fail, or none.
+  /// is better than one that may fail, than one in the failure domain of the other replicas, or none.
   func replace(slow: Set<String>) {
     eventLoop.assertInEventLoop()
     guard closing == nil, writer.failure == nil, writer.change == nil else { return }
@@ -31,12 +31,51 @@ extension WritableLedger {
     let doubtful = bookies.directory.suspects.union(slow)
     let found = selector.replacements(for: slots, in: writer.ensemble, of: current.metadata, suspects: doubtful)
     let better = found.slots.filter { !doubtful.contains(found.ensemble[$0]) }
-    guard !better.isEmpty else { return }
+    let violations = { [self] in selector.violations(in: $0, of: current.metadata) }
+    guard !better.isEmpty, violations(found.ensemble) <= violations(writer.ensemble) else { return }
     logger.warning(
       "replacing a bookie that is much slower than the rest of its ensemble",
       metadata: ["bookies": "\(better.map { writer.ensemble[$0] }.joined(separator: ","))"])
     writer.gone(better, &actions)
     perform()
+  }
+
+  private var isMisplaced: Bool { selector.misplacedSlot(in: writer.ensemble, of: current.metadata) != nil }
+
+  /// A writer prefers one failure domain to a bookie that has just failed. The repair mark shows that until it is corrected.
+  func reportIfMisplaced() {
+    guard isMisplaced else { return }
+    bookies.repairs.reportMisplaced(id)
+    bookies.membershipChanged()
+  }
+
+  /// Moves a replica to another failure domain, if replicas share one. False if that has to be asked again later.
+  func spread() -> Bool {
+    eventLoop.assertInEventLoop()
+    guard closing == nil, writer.failure == nil, isMisplaced else { return true }
+    guard !isPreparing, spreading.nextAt <= .now(), slotToSpread != nil else { return false }
+    isPreparing = true
+    bookies.repairs.reportMisplaced(id)
+    Task(on: eventLoop) { [self] in
+      // A change that the metadata store refuses would end a ledger that works.
+      let isReady: Bool = (try? await bookies.repairs.store(id)) != nil
+      eventLoop.execute { [self] in
+        isPreparing = false
+        guard isReady, let slot = slotToSpread else { return lookForBookies() }
+        // Each move to a bookie that is registered, but does not answer, stalls the writer.
+        let limits: LedgerClientConfiguration = bookies.configuration
+        spreading.pause = min(max(spreading.pause * 2, limits.lostBookieGracePeriod), limits.bookieQuarantineTime)
+        (spreading.slot, spreading.nextAt) = (slot, .now() + spreading.pause)
+        writer.gone([slot], &actions)
+        perform()
+      }
+    }
+    return false
+  }
+
+  private var slotToSpread: Int? {
+    guard closing == nil, writer.failure == nil, writer.change == nil, writer.absentSlots.isEmpty else { return nil }
+    return selector.misplacedSlot(in: writer.ensemble, of: current.metadata, suspects: bookies.directory.suspects)
   }
 
   /// Whether the ledger had to be created with fewer bookies than it should have, and there are enough now: entries are
@@ -51,9 +90,10 @@ extension WritableLedger {
   }
 
   func changeEnsemble(_ change: LedgerWriter.EnsembleChange) {
-    for slot in change.slots where !change.vacant.contains(slot) {
+    for slot in change.slots where !change.vacant.contains(slot) && slot != spreading.slot {
       bookies.directory.noteFailure(of: change.ensemble[slot])
     }
+    spreading.slot = nil
     let found = selector.replacements(for: change, of: current.metadata)
     // Entries are confirmed without these places too: nothing that may take long is waited for.
     let isOptional = writer.striping.everyWriteSetReachesAckQuorum { !change.slots.contains($0) }
@@ -153,6 +193,7 @@ extension WritableLedger {
       if !replaced.isEmpty { bookies.figures.ensembleChanges += 1 }
       if let versioned { current = versioned }
       writer.ensembleChanged(ensemble, replaced: replaced, now: .now(), &actions)
+      if !replaced.isEmpty { reportIfMisplaced() }
       connect()
       perform()
     }

@@ -40,6 +40,8 @@ public final class WritableLedger: @unchecked Sendable {
   private var lateCopiesUntil: NIODeadline?
   /// Whether all that may take long is being done so that places without a bookie get one.
   var isPreparing = false
+  /// The place whose bookie is being replaced only for its failure domain, and when that may happen again.
+  var spreading: (slot: Int?, pause: TimeAmount, nextAt: NIODeadline) = (nil, .zero, .distantPast)
   /// What the ledger should have been created with, if there were too few bookies then.
   let wished: LedgerOptions?
   var looksForMoreAt = NIODeadline.uptimeNanoseconds(0)

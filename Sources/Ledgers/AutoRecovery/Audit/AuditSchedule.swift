@@ -25,6 +25,7 @@ struct AuditSchedule {
   private var missingSince: [String: Int64] = [:]
   private var isFirstCheckDone = false
   private var places: [String: String] = [:]
+  private var writableRacks: Set<String> = []
   private var movedMs: Int64?
   /// Losses that a check was put off for.
   private(set) var delayed: Int64 = 0
@@ -84,6 +85,12 @@ struct AuditSchedule {
   mutating func found(_ now: [String: String], nowMs: Int64) {
     if now.contains(where: { bookie, place in places[bookie].map { $0 != place } ?? false }) { movedMs = nowMs }
     places.merge(now) { _, new in new }
+  }
+
+  /// The racks that take entries. Ledgers may have had to do without one that is new or back, also before this auditor began.
+  mutating func found(writable racks: Set<String>, nowMs: Int64) {
+    if racks.count > 1, !racks.isSubset(of: writableRacks) { movedMs = nowMs }
+    writableRacks = racks
   }
 
   private func isDue(_ interval: Int64, _ last: Int64, _ nowMs: Int64) -> Bool {

@@ -64,6 +64,7 @@ struct Auditor {
       let registered = client.directory.registered
       let usable = Set(registered.values.lazy.filter { !$0.isDraining }.map(\.id))
       schedule.found(registered.mapValues { $0.networkLocation ?? "" }, nowMs: UnderReplicationStore.nowMs())
+      schedule.found(writable: Set(client.directory.available.map(\.rack)), nowMs: UnderReplicationStore.nowMs())
       let delayed = schedule.delayed
       let checks = schedule.tick(
         nowMs: UnderReplicationStore.nowMs(), usable: usable, isRequested: requested != nil)
@@ -141,18 +142,16 @@ struct Auditor {
 
   private func checkPlacement(_ proceed: @Sendable () async throws -> Void) async throws {
     try await client.directory.refresh()
-    let registered = client.directory.registered
-    let placement = client.configuration.placement
     var violations: Int64 = 0
     try await forEachLedger { id, metadata in
       try await proceed()
-      let isViolated = metadata.fragments.contains { fragment in
-        placement.adherence(of: fragment.ensemble, writeQuorum: metadata.writeQuorumSize, bookies: registered)
-          == .violated
-      }
-      guard isViolated else { return }
+      let ensembles: [[String]] =
+        metadata.fragments.map(\.ensemble) + (metadata.state == .closed ? [] : [metadata.lastSegment.ensemble])
+      guard ensembles.contains(where: { client.selector.violations(in: $0, of: metadata) > 0 }) else { return }
       violations += 1
-      guard configuration.repairedPlacementPolicyNotAdheringBookieEnable else { return }
+      guard configuration.repairedPlacementPolicyNotAdheringBookieEnable,
+        ensembles.contains(where: { client.selector.misplacedSlot(in: $0, of: metadata) != nil })
+      else { return }
       try await mark(id) { $0.addMisplaced() }
     }
     let count = violations

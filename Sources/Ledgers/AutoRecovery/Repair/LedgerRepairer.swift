@@ -99,6 +99,7 @@ struct LedgerRepairer {
     }
     if problems.isEmpty, plan.waitsForRecovery { problems.append("the ledger is being recovered.") }
     if problems.isEmpty, !plan.lostFromOpenSegment.isEmpty { problems.append(Self.waitsForWriter(plan)) }
+    if problems.isEmpty, let problem = try await placementProblem(mark) { problems.append(problem) }
     return problems.isEmpty
       ? .repaired : .unfinished(problems.joined(separator: " "), unrecoverable: unrecoverable)
   }
@@ -122,29 +123,31 @@ struct LedgerRepairer {
     let registered = client.directory.registered
     return RepairPlan(
       metadata: metadata, suspects: mark.suspects(of: metadata),
-      misplaced: { fragment in
-        mark.isMisplaced && configuration.repairedPlacementPolicyNotAdheringBookieEnable
-          ? misplacedSlots(fragment, metadata, registered) : []
-      },
+      misplaced: { fragment in misplacedSlot(in: fragment.ensemble, of: metadata).map { [$0] } ?? [] },
       // Who is away for a moment only is not in the mark.
       isLost: { mark.lostBookies.contains($0) && registered[$0]?.isDraining != false })
   }
 
-  /// The place whose bookie is best replaced so that the fragment keeps to the placement policy, if that would help.
-  private func misplacedSlots(
-    _ fragment: LedgerFragment, _ metadata: LedgerMetadata, _ registered: [String: BookieInfo]
-  ) -> [Int] {
-    let placement = client.configuration.placement
-    let adherence = { (ensemble: [String]) in
-      placement.adherence(of: ensemble, writeQuorum: metadata.writeQuorumSize, bookies: registered)
+  private func misplacedSlot(in ensemble: [String], of metadata: LedgerMetadata) -> Int? {
+    guard configuration.repairedPlacementPolicyNotAdheringBookieEnable else { return nil }
+    return client.selector.misplacedSlot(in: ensemble, of: metadata)
+  }
+
+  /// Why replicas still share a failure domain, if they do. A repair can cause that too, when it avoids a bookie that has failed.
+  private func placementProblem(_ mark: UnderReplicatedLedger) async throws -> String? {
+    guard let metadata = try await read(mark.ledgerID) else { return nil }
+    let shared: String = "replicas share a failure domain"
+    if plan(for: mark, metadata).replacements.contains(where: \.isForPlacement) { return "\(shared)." }
+    guard metadata.state != .closed, misplacedSlot(in: metadata.lastSegment.ensemble, of: metadata) != nil else {
+      return nil
     }
-    let now = adherence(fragment.ensemble)
-    guard now == .violated else { return [] }
-    for slot in fragment.ensemble.indices {
-      let (ensemble, slots) = client.selector.replacements(for: [slot], in: fragment.ensemble, of: metadata)
-      if !slots.isEmpty, adherence(ensemble) > now { return [slot] }
+    // A live writer avoids a better bookie for at most one quarantine.
+    let quarantine: Duration = .nanoseconds(client.configuration.bookieQuarantineTime.nanoseconds)
+    let grace: Duration = quarantine + configuration.openLedgerRereplicationGracePeriod
+    guard RepairPlan.isOverdue(since: mark.sinceMs, now: UnderReplicationStore.nowMs(), grace: grace) else {
+      return "\(shared) until the ledger's writer moves to a bookie in another one."
     }
-    return []
+    return try await recover(mark.ledgerID) ?? "\(shared)."
   }
 
   private static func wantsBookie(for lost: [String]) -> String {
@@ -258,7 +261,9 @@ struct LedgerRepairer {
     // What it got before may be lost since: all of it is looked at again.
     let isResumed = target != nil
     if target == nil {
-      let found = client.selector.replacements(for: [slot], in: fragment.ensemble, of: metadata)
+      let found = client.selector.replacements(
+        for: [slot], in: fragment.ensemble, of: metadata, suspects: replacement.isForPlacement ? [] : nil,
+        isOptional: replacement.isForPlacement)
       target = found.slots.isEmpty ? nil : found.ensemble[slot]
     }
     guard let target else { return .noBookie }

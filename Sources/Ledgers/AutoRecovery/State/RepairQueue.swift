@@ -7,6 +7,7 @@ import Telemetry
 final class RepairQueue: Sendable {
   private struct Waiting {
     var copies: [SuspectCopies] = []
+    var isMisplaced: Bool = false
     /// The last report, to see whether there was another one since this was written.
     var report: UInt64 = 0
   }
@@ -45,11 +46,16 @@ final class RepairQueue: Sendable {
   }
 
   /// The copies may be missing or damaged.
-  func report(_ id: LedgerID, _ copies: SuspectCopies) {
+  func report(_ id: LedgerID, _ copies: SuspectCopies) { report(id) { $0.copies.append(copies) } }
+
+  /// Copies share a failure domain.
+  func reportMisplaced(_ id: LedgerID) { report(id) { $0.isMisplaced = true } }
+
+  private func report(_ id: LedgerID, _ add: (inout Waiting) -> Void) {
     state.withLockedValue { state in
       let ranges = state.pending.count < Self.manyLedgers ? 64 : 1
       var waiting = state.pending[id] ?? Waiting()
-      waiting.copies.append(copies)
+      add(&waiting)
       state.reports += 1
       waiting.report = state.reports
       if waiting.copies.count >= ranges {
@@ -64,7 +70,10 @@ final class RepairQueue: Sendable {
   /// reported meanwhile is not waited for, else who reads a ledger with many damaged copies would hold up its writer.
   func store(_ id: LedgerID) async throws(LedgerError) {
     guard let waiting = state.withLockedValue({ $0.pending[id] }) else { return }
-    try await store.mark(id) { _ = $0.add(suspects: waiting.copies) }
+    try await store.mark(id) { mark in
+      if !waiting.copies.isEmpty { _ = mark.add(suspects: waiting.copies) }
+      if waiting.isMisplaced { mark.addMisplaced() }
+    }
     state.withLockedValue { state in
       state.written[id] = Written(copies: SuspectCopies.merged(waiting.copies), at: .now())
       if state.pending[id]?.report == waiting.report { state.pending[id] = nil }
