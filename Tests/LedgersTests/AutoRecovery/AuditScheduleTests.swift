@@ -115,14 +115,14 @@ import Testing
     #expect(checks == [21_500])
   }
 
-  @Test func placementIsCheckedAfterARackHasReturned() {
+  @Test func placementIsCheckedAsSoonAsARackHasReturned() {
     var schedule = Self.make(placement: 1_000_000)
     let racks: [Int64: Set<String>] = [10_000: ["/1"], 13_000: ["/1", "/2"], 20_000: ["/2"], 30_000: ["/1", "/2"]]
     let checks = stride(from: Int64(10_000), through: 40_000, by: 500).filter { nowMs in
       if let now = racks[nowMs] { schedule.found(writable: now, nowMs: nowMs) }
       return Self.tick(&schedule, nowMs: nowMs, usable: Self.all, isRequested: false).contains(.placement)
     }
-    #expect(checks == [14_000, 31_000])
+    #expect(checks == [13_000, 30_000])
   }
 
   @Test func aTimeThatIsStillToComeIsOfAnotherClock() {

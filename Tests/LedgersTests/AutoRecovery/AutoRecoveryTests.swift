@@ -236,6 +236,23 @@ import Testing
     }
   }
 
+  @Test func aRepairIsRetriedAsSoonAsALostBookieIsBack() async throws {
+    try await BookieCluster.with(3) { cluster in
+      let client = await cluster.client(.inProcess)
+      let operations = LedgerOperator(client: client)
+      let id = try await closedLedger(cluster, client, LedgerOptions(ensembleSize: 2, writeQuorumSize: 2), count: 30)
+      let ensemble = try await client.ledgerMetadata(id).lastSegment.ensemble
+      for bookie in ensemble { try await cluster.stop(bookie) }
+      _ = await cluster.autoRecovery(client) { $0.rwRereplicateBackoff = .seconds(86_400) }
+      await eventually { try await operations.underReplicated().first?.unrecoverableEntries ?? 0 > 0 }
+      for bookie in ensemble { try await cluster.start(bookie) }
+      await eventually { try await operations.underReplicated().isEmpty }
+      // The first client may still be waiting to reconnect.
+      let report = try await LedgerOperator(client: cluster.client(.inProcess)).verify(id)
+      #expect(report.isHealthy)
+    }
+  }
+
   @Test func copiesOnOneRackAreSpread() async throws {
     try await BookieCluster.with(4) { cluster in
       let client = await cluster.client(.inProcess) { $0.placement = RackAwarePlacement() }

@@ -88,8 +88,9 @@ struct AuditSchedule {
   }
 
   /// The racks that take entries. Ledgers may have had to do without one that is new or back, also before this auditor began.
+  /// Placement is then checked at once, because health is OK until those ledgers are marked.
   mutating func found(writable racks: Set<String>, nowMs: Int64) {
-    if racks.count > 1, !racks.isSubset(of: writableRacks) { movedMs = nowMs }
+    if racks.count > 1, !racks.isSubset(of: writableRacks) { movedMs = nowMs - limits.lostBookieDelayMs }
     writableRacks = racks
   }
 

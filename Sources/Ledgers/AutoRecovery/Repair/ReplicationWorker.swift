@@ -49,9 +49,11 @@ struct ReplicationWorker {
     await lease?.release()
   }
 
-  /// An attempt that is further away than any pause was put off by another clock.
+  /// An attempt that is further away than any pause was put off by another clock. A bookie that is back may have
+  /// what the last attempt could not find.
   private func isDue(_ mark: UnderReplicatedLedger, _ nowMs: Int64) -> Bool {
     mark.nextAttemptMs <= nowMs || mark.nextAttemptMs - nowMs > pause(after: Int.max)
+      || mark.lostBookies.contains { repairer.client.directory.registered[$0]?.isDraining == false }
   }
 
   private func work(on id: LedgerID, _ lease: MetadataLease) async throws {
