@@ -74,7 +74,7 @@ struct EnsembleSelector: Sendable {
     var candidates = candidates(
       BookieAffinity(customMetadata: metadata.customMetadata),
       needed: metadata.ensembleSize + (isOptional ? 0 : slots.count))
-    // The policy must know the racks of the members that stay, also if they are read-only. They are excluded below.
+    // The policy must know the racks of the members that stay, even if they are read-only. They are excluded below.
     let registered = directory.registered
     candidates += start.indices.filter { !slots.contains($0) }.compactMap { registered[start[$0]] }
     var ensemble = start

@@ -23,7 +23,7 @@ extension WritableLedger {
   }
 
   /// Bookies that are much slower than others are replaced where there are others that did not fail of late: a slow bookie
-  /// is better than one that may fail, than one in the failure domain of the other replicas, or none.
+  /// is better than none, than one that may fail, and than one in the failure domain of the other replicas.
   func replace(slow: Set<String>) {
     eventLoop.assertInEventLoop()
     guard closing == nil, writer.failure == nil, writer.change == nil else { return }
