@@ -46,6 +46,14 @@ import Transport
     }
   }
 
+  @Test func aPendingCheckOfPlacementFails() {
+    for (isPending, expected) in [(nil, []), (false, []), (true, ["fail us: copies"])] as [(Bool?, [String])] {
+      let recovery = Doctor.Recovery(
+        underReplicatedLedgers: 0, isEnabled: true, auditor: "b", isPlacementCheckPending: isPending)
+      #expect(rows { $0.recovery = .success(recovery) } == expected)
+    }
+  }
+
   @Test func aCheckThatCouldNotRunIsListed() {
     let failure = InspectionFacts.Failure(description: "timed out")
     #expect(rows() == [])

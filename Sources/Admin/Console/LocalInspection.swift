@@ -41,7 +41,8 @@ struct LocalInspection: RegionInspection {
       let orphaned: Int = try await OrphanSearch(operations: operations).countWithMessages()
       return Doctor.Recovery(
         underReplicatedLedgers: status.underReplicatedLedgers, unrecoverableLedgers: status.unrecoverableLedgers,
-        isEnabled: status.isEnabled, auditor: status.auditor, orphanedLedgers: orphaned)
+        isEnabled: status.isEnabled, auditor: status.auditor, orphanedLedgers: orphaned,
+        isPlacementCheckPending: status.isPlacementCheckPending)
     }
   }
 

@@ -29,7 +29,8 @@ struct AutoRecoveryCommand: AsyncParsableCommand {
         rows.add("being repaired", status["ledgersInRepair"].text)
         rows.add("last scan for lost bookies", status["lastBookieCheckMs"].ageText)
         rows.add("last content check", status["lastContentCheckMs"].ageText)
-        rows.add("last placement check", status["lastPlacementCheckMs"].ageText)
+        let pending: String = status["isPlacementCheckPending"].isTrue ? " (another one is pending)" : ""
+        rows.add("last placement check", status["lastPlacementCheckMs"].ageText + pending)
         rows.print(tables.layout)
       }
     }

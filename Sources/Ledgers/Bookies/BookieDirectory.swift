@@ -6,6 +6,9 @@ import Telemetry
 final class BookieDirectory: Sendable {
   private struct State {
     var registered: [String: BookieInfo] = [:]
+    var stays: [String: BookiePlace.Stay] = [:]
+    /// Whether a bookie may have left and returned unseen since the last read.
+    var hasGap: Bool = false
     var reputation: BookieReputation
     var watcher: Task<Void, Never>?
     /// Reads the registrations after a change, and once more if there was another one meanwhile.
@@ -41,6 +44,9 @@ final class BookieDirectory: Sendable {
 
   /// All registered bookies by id, as last seen: also those that are read-only or draining.
   var registered: [String: BookieInfo] { state.withLockedValue { $0.registered } }
+
+  /// The place of each registered bookie, as last seen.
+  var stays: [String: BookiePlace.Stay] { state.withLockedValue { $0.stays } }
 
   /// Bookies that failed within the memory of failures, or are quarantined.
   var suspects: Set<String> {
@@ -107,6 +113,7 @@ final class BookieDirectory: Sendable {
             guard self != nil, !Task.isCancelled else { return }
             guard let next = try? await metadata.watch(prefix: BookieRegistration.root) else { continue }
             events = next
+            self?.state.withLockedValue { $0.hasGap = true }
             self?.noteChange()
           }
         }
@@ -151,6 +158,7 @@ final class BookieDirectory: Sendable {
       do {
         return try await readAll()
       } catch {
+        state.withLockedValue { $0.hasGap = true }
         logger.warning("failed to read the list of bookies; retrying", metadata: ["error": "\(error)"])
       }
       await pauseUnlessCancelled(for: Self.retryPause)
@@ -204,6 +212,13 @@ final class BookieDirectory: Sendable {
       state.reads.applied = number
       let isSame = Self.usable(state.registered) == Self.usable(found)
       state.registered = found
+      let before: [String: BookiePlace.Stay] = state.hasGap ? [:] : state.stays
+      state.hasGap = false
+      state.stays = found.mapValues { bookie in
+        var stay = BookiePlace.Stay(place: BookiePlace(bookie), arrival: number)
+        if let old = before[bookie.id], stay.place.isCovered(by: old.place) { stay.arrival = old.arrival }
+        return stay
+      }
       return isSame ? [] : state.observers
     }
     for observer in observers { observer() }

@@ -105,7 +105,15 @@ public struct LedgerOperator: Sendable {
 
   /// How far auto-recovery is.
   public func autoRecoveryStatus() async throws -> AutoRecoveryStatus {
-    try await autoRecoveryStatus(countingUpTo: .max)
+    try await client.directory.refresh()
+    let places: [String: BookiePlace] = client.directory.stays.mapValues(\.place)
+    // First, because a check marks ledgers before it ends.
+    var covered: [String: BookiePlace]? = try await client.marks.placementCoverage()
+    var status: AutoRecoveryStatus = try await autoRecoveryStatus(countingUpTo: .max)
+    // An auditor was elected meanwhile.
+    if covered == nil, try await client.marks.placementCoverage() != nil { covered = [:] }
+    status.isPlacementCheckPending = covered.map { PlacementCoverage.isPending(places, covered: $0) } ?? false
+    return status
   }
 
   /// The status, for which no more ledgers are read once `limit` have been counted.

@@ -97,6 +97,8 @@ public struct AutoRecoveryStatus: Codable, Equatable, Sendable {
   public var lastPlacementCheckMs: Int64?
   /// A lower bound of the orphaned ledgers that may have messages; nil if they were not counted.
   package var orphanedLedgers: Int?
+  /// Whether ledgers may be misplaced without being counted yet; nil if that was not looked up.
+  package var isPlacementCheckPending: Bool?
 }
 
 /// How far the emptying of a bookie is.

@@ -151,20 +151,26 @@ struct InspectionChecks {
         Humanize.counted(status.underReplicatedLedgers, "under-replicated ledger")
         + (lost > 0 ? ", \(lost) with entries that no bookie can provide" : "")
       guard status.isEnabled, status.auditor != nil else { return (false, "\(text); auto-recovery is not running") }
+      guard status.isPlacementCheckPending != true else {
+        return (false, "\(text) so far; the auditor has not yet checked that replicas are in different racks")
+      }
       return (status.underReplicatedLedgers == 0, text)
     }
     let here: String = "--context \(subject.region ?? "")"
+    let isOnlyPending: Bool =
+      (try? seen.recovery.get()).map {
+        $0.isPlacementCheckPending == true && $0.underReplicatedLedgers == 0 && $0.isEnabled
+      } ?? false
+    let repair: String =
+      isOnlyPending
+      ? "Wait for the check before you stop another host: `meridian autorecovery status \(here)`."
+      : "Start any bookie that is down, and see what the repair waits for: `meridian ledgers underreplicated \(here)`."
     return [
       finding(
         .owners, owners,
         "Start a broker that the namespace's isolation policy allows, and check the owners: `meridian bundles list \(here)`."
       ),
-      finding(
-        .copies, copies,
-        lost > 0
-          ? RepairCommand.recoveringLedgers(in: subject.region ?? "")
-          : "Start any bookie that is down, and see what the repair waits for: `meridian ledgers underreplicated \(here)`."
-      ),
+      finding(.copies, copies, lost > 0 ? RepairCommand.recoveringLedgers(in: subject.region ?? "") : repair),
     ]
   }
 

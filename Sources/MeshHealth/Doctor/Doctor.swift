@@ -12,11 +12,13 @@ package struct Doctor: Sendable {
     var isEnabled: Bool
     var auditor: String?
     var orphanedLedgers: Int?
+    var isPlacementCheckPending: Bool?
 
     package init(
       underReplicatedLedgers: Int, unrecoverableLedgers: Int? = nil, isEnabled: Bool, auditor: String?,
-      orphanedLedgers: Int? = nil
+      orphanedLedgers: Int? = nil, isPlacementCheckPending: Bool? = nil
     ) {
+      self.isPlacementCheckPending = isPlacementCheckPending
       (self.unrecoverableLedgers, self.orphanedLedgers) = (unrecoverableLedgers, orphanedLedgers)
       (self.underReplicatedLedgers, self.isEnabled, self.auditor) = (underReplicatedLedgers, isEnabled, auditor)
     }

@@ -99,32 +99,6 @@ import Testing
     #expect(schedule.times.contents == 16_000)
   }
 
-  @Test func whenBookiesWereMovedPlacementIsCheckedOnceTheyStayThere() {
-    var schedule = Self.make(placement: 1_000_000)
-    var checks: [Int64] = []
-    let places: [Int64: [String: String]] = [
-      10_000: ["a": "/1", "b": "/1"], 13_000: ["a": "/1"], 20_000: ["a": "/2", "b": "/1", "c": "/3"],
-      20_500: ["a": "/2", "b": "/4"],
-    ]
-    for nowMs in stride(from: Int64(10_000), through: 40_000, by: 500) {
-      if let now = places[nowMs] { schedule.found(now, nowMs: nowMs) }
-      if Self.tick(&schedule, nowMs: nowMs, usable: Self.all, isRequested: false).contains(.placement) {
-        checks.append(nowMs)
-      }
-    }
-    #expect(checks == [21_500])
-  }
-
-  @Test func placementIsCheckedAsSoonAsARackHasReturned() {
-    var schedule = Self.make(placement: 1_000_000)
-    let racks: [Int64: Set<String>] = [10_000: ["/1"], 13_000: ["/1", "/2"], 20_000: ["/2"], 30_000: ["/1", "/2"]]
-    let checks = stride(from: Int64(10_000), through: 40_000, by: 500).filter { nowMs in
-      if let now = racks[nowMs] { schedule.found(writable: now, nowMs: nowMs) }
-      return Self.tick(&schedule, nowMs: nowMs, usable: Self.all, isRequested: false).contains(.placement)
-    }
-    #expect(checks == [13_000, 30_000])
-  }
-
   @Test func aTimeThatIsStillToComeIsOfAnotherClock() {
     var schedule = Self.make(delay: 0, contents: 5_000, times: .init(bookies: 9_000, contents: 9_000_000))
     #expect(

@@ -34,7 +34,8 @@ import Testing
   }
 
   private func with(
-    quarantine: TimeAmount = .minutes(30), _ body: @escaping @Sendable (Site) async throws -> Void
+    quarantine: TimeAmount = .minutes(30), lostBookieDelay: Duration? = nil,
+    _ body: @escaping @Sendable (Site) async throws -> Void
   ) async throws {
     try await BookieCluster.with(3) { cluster in
       let client = await cluster.client(.inProcess) {
@@ -46,7 +47,9 @@ import Testing
         try await LedgerOperator(client: client).setRack(rack, group: nil, of: bookie)
       }
       try await client.directory.refresh()
-      let recovery = await cluster.autoRecovery(await cluster.client(.inProcess) { $0 = client.configuration })
+      let recovery = await cluster.autoRecovery(await cluster.client(.inProcess) { $0 = client.configuration }) {
+        $0.lostBookieRecoveryDelay = lostBookieDelay ?? $0.lostBookieRecoveryDelay
+      }
       await eventually { recovery.statistics.placementAudits == 1 }
       try await body(Site(cluster: cluster, client: client))
     }
@@ -97,6 +100,62 @@ import Testing
       try await site.cluster.start("bookie-3")
       try await site.awaitRepair(of: ledger.id)
       if !isClosed { try await site.write(to: ledger) }
+    }
+  }
+
+  /// With auto-recovery disabled, no check sees the absence of the rack.
+  @Test(arguments: [false, true]) func theStatusIsNeverCleanBetweenARacksReturnAndTheRepair(isDisabled: Bool)
+    async throws
+  {
+    try await with { site in
+      try await site.operations.setAutoRecoveryEnabled(!isDisabled)
+      try await site.cluster.stop("bookie-3")
+      await eventually { site.client.directory.registered.count == 2 }
+      let ledger = try await site.create()
+      try await site.write(to: ledger)
+      _ = try await ledger.close()
+      await eventually { try await site.client.marks.placementCoverage()?.count == 2 }
+      #expect(try await site.operations.autoRecoveryStatus().isPlacementCheckPending == false)
+      try await site.cluster.start("bookie-3")
+      if isDisabled { #expect(try await site.operations.autoRecoveryStatus().isPlacementCheckPending == true) }
+      try await site.operations.setAutoRecoveryEnabled(true)
+      await eventually {
+        let status = try await site.operations.autoRecoveryStatus()
+        return status.isPlacementCheckPending == false && status.underReplicatedLedgers == 0
+      }
+      #expect(try await site.isSpread(ledger.id))
+    }
+  }
+
+  @Test func aLedgerIsSpreadWhenItsBookieReturnsAfterTheCheck() async throws {
+    try await with(lostBookieDelay: .seconds(3_600)) { site in
+      try await site.cluster.stop("bookie-3")
+      await eventually { site.client.directory.registered.count == 2 }
+      let ledger = try await site.create()
+      try await site.write(to: ledger)
+      _ = try await ledger.close()
+      // The rack of a bookie that is away is unknown, so the first check finds nothing.
+      try await site.operations.setAutoRecoveryEnabled(false)
+      try await site.cluster.stop("bookie-2")
+      try await site.cluster.start("bookie-3")
+      // Long enough for the auditor to see that only one bookie is away.
+      try await pause(for: .seconds(1))
+      try await site.operations.setAutoRecoveryEnabled(true)
+      await eventually { try await site.client.marks.placementCoverage()?.keys.sorted() == ["bookie-1", "bookie-3"] }
+      #expect(try await !site.isSpread(ledger.id))
+      try await site.cluster.start("bookie-2")
+      try await site.awaitRepair(of: ledger.id)
+    }
+  }
+
+  @Test func aRequestedAuditEndsTheWaitAfterAMove() async throws {
+    try await with(lostBookieDelay: .seconds(3_600)) { site in
+      let isPending = { try await site.operations.autoRecoveryStatus().isPlacementCheckPending == true }
+      try await site.operations.setRack("/c", group: nil, of: "bookie-2")
+      try await pause(for: .seconds(5))
+      #expect(try await isPending())
+      try await site.operations.triggerAudit()
+      await eventually { try await !isPending() }
     }
   }
 

@@ -24,9 +24,6 @@ struct AuditSchedule {
   private var present: Set<String>?
   private var missingSince: [String: Int64] = [:]
   private var isFirstCheckDone = false
-  private var places: [String: String] = [:]
-  private var writableRacks: Set<String> = []
-  private var movedMs: Int64?
   /// Losses that a check was put off for.
   private(set) var delayed: Int64 = 0
 
@@ -71,28 +68,15 @@ struct AuditSchedule {
       checks.append(.contents)
       times.contents = nowMs
     }
-    let isMoved =
-      limits.placementCheckIntervalMs > 0 && movedMs.map { nowMs - $0 >= limits.lostBookieDelayMs } == true
-    if isRequested || isMoved || isDue(limits.placementCheckIntervalMs, times.placement, nowMs) {
+    if isRequested || isDue(limits.placementCheckIntervalMs, times.placement, nowMs) {
       checks.append(.placement)
       times.placement = nowMs
-      movedMs = nil
     }
     return checks
   }
 
-  /// Where bookies are, as far as they or operators say. Once one was moved, and none for a while, placement is checked.
-  mutating func found(_ now: [String: String], nowMs: Int64) {
-    if now.contains(where: { bookie, place in places[bookie].map { $0 != place } ?? false }) { movedMs = nowMs }
-    places.merge(now) { _, new in new }
-  }
-
-  /// The racks that take entries. Ledgers may have had to do without one that is new or back, also before this auditor began.
-  /// Placement is then checked at once, because health is OK until those ledgers are marked.
-  mutating func found(writable racks: Set<String>, nowMs: Int64) {
-    if racks.count > 1, !racks.isSubset(of: writableRacks) { movedMs = nowMs - limits.lostBookieDelayMs }
-    writableRacks = racks
-  }
+  /// The last check of placement, which `PlacementWatch` may have started, began at `startMs`.
+  mutating func placementWasChecked(at startMs: Int64) { times.placement = startMs }
 
   private func isDue(_ interval: Int64, _ last: Int64, _ nowMs: Int64) -> Bool {
     guard interval > 0 else { return false }

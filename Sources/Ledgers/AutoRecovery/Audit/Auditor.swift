@@ -43,6 +43,23 @@ struct Auditor {
   private func audit(_ lease: MetadataLease) async throws {
     statistics.add { $0.isAuditor = true }
     logger.info("elected as ledger auditor", metadata: ["name": "\(name)"])
+    let watch = PlacementWatch(client: client, moveDelayMs: Self.milliseconds(configuration.lostBookieRecoveryDelay))
+    try await withThrowingTaskGroup { group in
+      if configuration.auditorPeriodicPlacementPolicyCheckInterval > .zero {
+        group.addTask { try await watch.keepPublishing(under: lease, every: configuration.pollInterval) }
+        group.addTask {
+          try await watch.keepChecking(under: lease, every: configuration.pollInterval) {
+            try await checkPlacement { try Self.require(lease) }
+          }
+        }
+      }
+      group.addTask { try await followSchedule(lease, watch) }
+      try await group.next()
+      group.cancelAll()
+    }
+  }
+
+  private func followSchedule(_ lease: MetadataLease, _ watch: PlacementWatch) async throws {
     try await client.directory.refresh()
     var schedule = AuditSchedule(
       limits: AuditSchedule.Limits(
@@ -63,13 +80,12 @@ struct Auditor {
       // Bookies that are being emptied count as gone: what they hold has to be elsewhere.
       let registered = client.directory.registered
       let usable = Set(registered.values.lazy.filter { !$0.isDraining }.map(\.id))
-      schedule.found(registered.mapValues { $0.networkLocation ?? "" }, nowMs: UnderReplicationStore.nowMs())
-      schedule.found(writable: Set(client.directory.available.map(\.rack)), nowMs: UnderReplicationStore.nowMs())
+      if let startMs = watch.lastCheckMs { schedule.placementWasChecked(at: startMs) }
       let delayed = schedule.delayed
       let checks = schedule.tick(
         nowMs: UnderReplicationStore.nowMs(), usable: usable, isRequested: requested != nil)
       if schedule.delayed > delayed { statistics.add { $0.bookieAuditsDelayed += 1 } }
-      for check in checks { try await run(check, usable: usable, lease) }
+      for check in checks { try await run(check, usable: usable, lease, watch) }
       try await collectDamage(&damage)
       try await limbo.look { !lease.isExpired }
       if let requested { try await client.marks.auditDone(requested) }
@@ -80,11 +96,10 @@ struct Auditor {
     }
   }
 
-  private func run(_ check: AuditSchedule.Check, usable: Set<String>, _ lease: MetadataLease) async throws {
-    let proceed: @Sendable () async throws -> Void = {
-      try Task.checkCancellation()
-      guard !lease.isExpired else { throw LedgerError.metadata("this process is no longer the auditor.") }
-    }
+  private func run(
+    _ check: AuditSchedule.Check, usable: Set<String>, _ lease: MetadataLease, _ watch: PlacementWatch
+  ) async throws {
+    let proceed: @Sendable () async throws -> Void = { try Self.require(lease) }
     switch check {
     case .bookies(let waitingFor):
       // A bookie that left after the schedule was asked still gets its delay.
@@ -94,9 +109,13 @@ struct Auditor {
       try await checkContents(proceed)
       statistics.add { $0.contentAudits += 1 }
     case .placement:
-      try await checkPlacement(proceed)
-      statistics.add { $0.placementAudits += 1 }
+      try await watch.check { try await checkPlacement(proceed) }
     }
+  }
+
+  private static func require(_ lease: MetadataLease) throws {
+    try Task.checkCancellation()
+    guard !lease.isExpired else { throw LedgerError.metadata("this process is no longer the auditor.") }
   }
 
   // MARK: Checks
@@ -141,7 +160,6 @@ struct Auditor {
   }
 
   private func checkPlacement(_ proceed: @Sendable () async throws -> Void) async throws {
-    try await client.directory.refresh()
     var violations: Int64 = 0
     try await forEachLedger { id, metadata in
       try await proceed()
@@ -155,7 +173,10 @@ struct Auditor {
       try await mark(id) { $0.addMisplaced() }
     }
     let count = violations
-    statistics.add { $0.ledgersNotAdheringToPlacementPolicy = count }
+    statistics.add {
+      $0.ledgersNotAdheringToPlacementPolicy = count
+      $0.placementAudits += 1
+    }
   }
 
   private func forEachLedger(_ body: (LedgerID, LedgerMetadata) async throws -> Void) async throws {

@@ -8,6 +8,8 @@ struct UnderReplicationStore: Sendable {
   static let ledgers = root + "ledgers/"
   static let locks = root + "locks/"
   static let auditor = root + "auditor"
+  /// It begins with the auditor's key, which dumps of all releases omit.
+  static let placementCoverage = auditor + "-placement"
   static let disabled = root + "disabled"
   static let audits = root + "audits"
   static let trigger = root + "trigger"
@@ -169,6 +171,20 @@ struct UnderReplicationStore: Sendable {
     try await mapErrors { _ = try await store.put(Self.audits, Array(try JSONEncoder().encode(times))) }
   }
 
+  /// The bookies that the last check of placement covers; nil if there is no auditor that publishes them.
+  func placementCoverage() async throws(LedgerError) -> [String: BookiePlace]? {
+    try await mapErrors {
+      guard let record = try await store.get(Self.placementCoverage) else { return nil }
+      return (try? JSONDecoder().decode([String: BookiePlace].self, from: Data(record.value))) ?? [:]
+    }
+  }
+
+  func setPlacementCoverage(_ covered: [String: BookiePlace], lease: MetadataLease) async throws(LedgerError) {
+    try await mapErrors {
+      _ = try await store.put(Self.placementCoverage, Self.encode(covered), expected: .any, lease: lease)
+    }
+  }
+
   /// Asks whoever is the auditor, or will be, to check everything now.
   func requestAudit() async throws(LedgerError) {
     try await mapErrors { _ = try await store.put(Self.trigger, Array("\(Self.nowMs())".utf8)) }
@@ -201,10 +217,10 @@ struct UnderReplicationStore: Sendable {
     }
   }
 
-  private static func encode(_ mark: UnderReplicatedLedger) throws -> [UInt8] {
+  private static func encode(_ value: some Encodable) throws -> [UInt8] {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
-    return Array(try encoder.encode(mark))
+    return Array(try encoder.encode(value))
   }
 
   private func mapErrors<T>(_ body: () async throws -> T) async throws(LedgerError) -> T {
