@@ -7,8 +7,8 @@ final class BookieDirectory: Sendable {
   private struct State {
     var registered: [String: BookieInfo] = [:]
     var stays: [String: BookiePlace.Stay] = [:]
-    /// Whether a bookie may have left and returned unseen since the last read.
-    var hasGap: Bool = false
+    /// The bookies that may have left and returned since the last read.
+    var interrupted: Set<String> = []
     var reputation: BookieReputation
     var watcher: Task<Void, Never>?
     /// Reads the registrations after a change, and once more if there was another one meanwhile.
@@ -106,6 +106,9 @@ final class BookieDirectory: Sendable {
           while !Task.isCancelled {
             for await event in events where BookieRegistration.concerns(event.key) {
               guard let self else { return }
+              if event.kind == .delete, let id = event.key.split(separator: "/").last {
+                self.state.withLockedValue { _ = $0.interrupted.insert(String(id)) }
+              }
               self.noteChange()
             }
             // The store can no longer vouch for completeness: it is watched, and read, anew.
@@ -113,7 +116,7 @@ final class BookieDirectory: Sendable {
             guard self != nil, !Task.isCancelled else { return }
             guard let next = try? await metadata.watch(prefix: BookieRegistration.root) else { continue }
             events = next
-            self?.state.withLockedValue { $0.hasGap = true }
+            self?.noteGap()
             self?.noteChange()
           }
         }
@@ -144,6 +147,8 @@ final class BookieDirectory: Sendable {
     }
   }
 
+  private func noteGap() { state.withLockedValue { $0.interrupted = Set($0.stays.keys) } }
+
   private func takeStale() -> Bool {
     state.withLockedValue { state in
       if !state.isStale { state.reader = nil }
@@ -158,7 +163,7 @@ final class BookieDirectory: Sendable {
       do {
         return try await readAll()
       } catch {
-        state.withLockedValue { $0.hasGap = true }
+        noteGap()
         logger.warning("failed to read the list of bookies; retrying", metadata: ["error": "\(error)"])
       }
       await pauseUnlessCancelled(for: Self.retryPause)
@@ -212,8 +217,8 @@ final class BookieDirectory: Sendable {
       state.reads.applied = number
       let isSame = Self.usable(state.registered) == Self.usable(found)
       state.registered = found
-      let before: [String: BookiePlace.Stay] = state.hasGap ? [:] : state.stays
-      state.hasGap = false
+      let before: [String: BookiePlace.Stay] = state.stays.filter { !state.interrupted.contains($0.key) }
+      state.interrupted = []
       state.stays = found.mapValues { bookie in
         var stay = BookiePlace.Stay(place: BookiePlace(bookie), arrival: number)
         if let old = before[bookie.id], stay.place.isCovered(by: old.place) { stay.arrival = old.arrival }

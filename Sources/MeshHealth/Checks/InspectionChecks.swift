@@ -157,14 +157,17 @@ struct InspectionChecks {
       return (status.underReplicatedLedgers == 0, text)
     }
     let here: String = "--context \(subject.region ?? "")"
-    let isOnlyPending: Bool =
-      (try? seen.recovery.get()).map {
-        $0.isPlacementCheckPending == true && $0.underReplicatedLedgers == 0 && $0.isEnabled
-      } ?? false
-    let repair: String =
-      isOnlyPending
-      ? "Wait for the check before you stop another host: `meridian autorecovery status \(here)`."
-      : "Start any bookie that is down, and see what the repair waits for: `meridian ledgers underreplicated \(here)`."
+    var repair: String =
+      "Start any bookie that is down, and see what the repair waits for: `meridian ledgers underreplicated \(here)`."
+    if case .success(let status) = seen.recovery {
+      if !status.isEnabled {
+        repair = "The count is incomplete until you enable auto-recovery: `meridian autorecovery enable \(here)`."
+      } else if status.isPlacementCheckPending == true, status.underReplicatedLedgers == 0 {
+        repair =
+          "Wait for the check before you stop another host. After a change of racks, it waits for lostBookieRecoveryDelay, "
+          + "unless you start it: `meridian autorecovery audit \(here)`."
+      }
+    }
     return [
       finding(
         .owners, owners,

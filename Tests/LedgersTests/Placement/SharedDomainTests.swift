@@ -1,4 +1,5 @@
 import EventLoops
+import MetadataStore
 import TestSupport
 import Testing
 
@@ -145,6 +146,21 @@ import Testing
       #expect(try await !site.isSpread(ledger.id))
       try await site.cluster.start("bookie-2")
       try await site.awaitRepair(of: ledger.id)
+    }
+  }
+
+  @Test func anAbsenceBetweenTwoReadsOfTheDirectoryIsAnArrival() async throws {
+    try await with { site in
+      let (key, metadata) = (BookieRegistration.available + "bookie-3", site.cluster.metadata)
+      let value = try #require(try await metadata.get(key)).value
+      let before = site.client.directory.stays
+      // The directory reads this change, and then rests.
+      try await metadata.put(key, value)
+      try await pause(for: .milliseconds(20))
+      #expect(site.client.directory.stays == before)
+      try await metadata.delete(key, expected: .any)
+      try await metadata.put(key, value)
+      await eventually { site.client.directory.stays.filter { before[$0.key] != $0.value }.map(\.key) == ["bookie-3"] }
     }
   }
 
