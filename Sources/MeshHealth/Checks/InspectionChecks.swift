@@ -164,8 +164,8 @@ struct InspectionChecks {
         repair = "The count is incomplete until you enable auto-recovery: `meridian autorecovery enable \(here)`."
       } else if status.isPlacementCheckPending == true, status.underReplicatedLedgers == 0 {
         repair =
-          "Wait for the check before you stop another host. After a change of racks, it waits for lostBookieRecoveryDelay, "
-          + "unless you start it: `meridian autorecovery audit \(here)`."
+          "Wait for the check before you stop another host. After a change of racks, it starts after lostBookieRecoveryDelay. "
+          + "See whether it is still pending: `meridian autorecovery status \(here)`."
       }
     }
     return [

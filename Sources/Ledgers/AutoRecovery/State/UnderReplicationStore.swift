@@ -8,7 +8,7 @@ struct UnderReplicationStore: Sendable {
   static let ledgers = root + "ledgers/"
   static let locks = root + "locks/"
   static let auditor = root + "auditor"
-  /// It begins with the auditor's key, which dumps of all releases omit.
+  /// It begins with the auditor's key, so a metadata dump omits it, even in 0.4.0.
   static let placementCoverage = auditor + "-placement"
   static let disabled = root + "disabled"
   static let audits = root + "audits"
